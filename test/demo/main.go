@@ -37,16 +37,16 @@ func tell(ctx context.Context) (err error) {
 		title string
 		tell  func(context.Context) error
 	}{
-		{"The servers: etcd, two kube-apiservers with an audit log each, VictoriaLogs, PostgreSQL, mintlog", s.start},
-		{"The accounts of the application orders: nobody has a password yet", s.notIssued},
-		{"Jane, admin of tenant-acme, asks for a password and sees it once", s.janeMints},
+		{"Start etcd, two kube-apiservers with audit logs, VictoriaLogs, PostgreSQL and mintlog", s.start},
+		{"The orders application has two accounts and no issued password", s.notIssued},
+		{"Jane, admin of tenant-acme, mints a password and sees it once", s.janeMints},
 		{"She logs in to PostgreSQL with it", s.janeLogsIn},
-		{"The credential view names her, out of kube-apiserver's audit log and from nowhere else", s.viewNamesJane},
+		{"The history attributes the mint to her, based on kube-apiserver's audit log", s.viewNamesJane},
 		{"Root, admin of the parent tenant, mints on her behalf: both are shown", s.rootMints},
-		{"Ivan may look, and not mint", s.ivanIsRefused},
-		{"Jane revokes: the password that worked a moment ago does not", s.janeRevokes},
-		{"An administrator cannot write a password past all this, and who breaks the glass for it is found", s.byHand},
-		{"The archive answers an SRE: who rotated what?", s.whoRotated},
+		{"Ivan can list credentials but cannot mint", s.ivanIsRefused},
+		{"Jane revokes the password, and the login fails", s.janeRevokes},
+		{"Admission policies deny a direct write, and a break-glass write is reported", s.byHand},
+		{"An SRE queries the archive for who changed which password", s.whoRotated},
 	} {
 		if err := s.step(ctx, step.title, step.tell); err != nil {
 			return fmt.Errorf("%s: %w", step.title, err)
@@ -59,13 +59,13 @@ func tell(ctx context.Context) (err error) {
 
 func (s *story) start(ctx context.Context) error {
 	var err error
-	if s.sandbox, err = sandbox.Start(ctx, sandbox.Options{Log: s.out}); err != nil {
+	if s.sandbox, err = sandbox.Start(ctx, sandbox.Options{Log: s.out, NoControllerManager: true}); err != nil {
 		return err
 	}
 	s.postgres, err = postgres.Start(ctx, "", s.out)
 	switch {
 	case errors.Is(err, debian.ErrMissing):
-		s.note("no PostgreSQL here (%v): the stored form is checked as it would check it", err)
+		s.note("PostgreSQL is not available (%v): logins are simulated by checking the password against its SCRAM verifier", err)
 		s.login = s.check
 	case err != nil:
 		return err
@@ -74,13 +74,13 @@ func (s *story) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.note("PostgreSQL %s stands at %s", version, s.postgres.Address())
+		s.note("PostgreSQL %s is listening on %s", version, s.postgres.Address())
 		s.login = s.postgres.Login
 	}
 	if _, err := s.sandbox.Serve(ctx); err != nil {
 		return err
 	}
-	s.note("mintlog all serves credentials.cozystack.io, and has seen that the kind Postgres has accounts")
+	s.note("mintlog all serves credentials.cozystack.io and has loaded the Postgres definition")
 	s.operator = operate(ctx, s.sandbox, s.apply)
 	return nil
 }
@@ -98,13 +98,13 @@ func (s *story) janeMints(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.note("the password has %d characters and is in jane's shell alone", len(s.password))
+	s.note("the password has %d characters and exists only in jane's shell", len(s.password))
 	stored, err := s.storedForm(ctx)
 	if err != nil {
 		return err
 	}
 	verifier, _, _ := strings.Cut(stored, ":")
-	s.note("what is stored begins with %s: a verifier, from which nobody gets back to the password", verifier)
+	s.note("the Secret stores only a verifier (%s…), from which the password cannot be recovered", verifier)
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (s *story) janeLogsIn(ctx context.Context) error {
 	if err := wait.Until(ctx, func(ctx context.Context) error { return s.login(ctx, "app", s.password) }); err != nil {
 		return err
 	}
-	s.note("she is in: the database's operator had applied the stored form")
+	s.note("login succeeded: the demo applied the verifier, as a database operator would")
 	return nil
 }
 
@@ -175,9 +175,9 @@ func (s *story) janeRevokes(ctx context.Context) error {
 func (s *story) byHand(ctx context.Context) error {
 	patch := []string{"patch", "secret", credential + ".account", "-n", sandbox.TenantAcme, "--type", "merge", "-p", `{"stringData": {"password": "chosen-by-hand"}}`}
 	if err := s.show(ctx, sandbox.ClusterAdmin, append(patch, "--as", "root-of-all", "--as-group", "system:masters")...); err == nil {
-		return errors.New("an administrator was let write a password")
+		return errors.New("an administrator was allowed to write a password")
 	}
-	s.note("cluster-admin himself is in the break-glass group of the admission policies:")
+	s.note("in this demo, cluster-admin is in the break-glass group of the admission policies:")
 	if err := s.show(ctx, sandbox.ClusterAdmin, patch...); err != nil {
 		return err
 	}

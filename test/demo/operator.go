@@ -59,7 +59,7 @@ func (s *story) apply(ctx context.Context, role, stored string) error {
 // check is the login where there is no PostgreSQL.
 func (s *story) check(_ context.Context, role, password string) error {
 	if stored, _ := s.applied.Load(role); !postgres.Opens(password, fmt.Sprint(stored)) {
-		return errors.New("the password does not fit the stored form")
+		return errors.New("the password does not match the verifier")
 	}
 	return nil
 }

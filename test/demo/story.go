@@ -54,15 +54,15 @@ func (s *story) close() error {
 
 func (s *story) introduce() {
 	fmt.Fprint(s.out, `
-A tenant's admin gets a password for a database, once. Who asked for it is read from kube-apiserver's audit log. What
-follows happens on servers of its own on this machine, as the people that the prompts name, and is gone when it ends.
+A tenant mints a database password and sees it once. mintlog attributes the change using kube-apiserver's audit log.
+The demo starts temporary servers on this machine. Each prompt shows the user who runs the command.
 `)
 }
 
 func (s *story) goOn() {
 	fmt.Fprint(s.out, `
-To try things yourself: make sandbox. To have it on a cluster: docs/quickstart.md. For tenants: docs/tenants.md; for
-operators: docs/operators.md; for authors of kinds: docs/kinds.md; for reviewers: docs/reviewers.md.
+To experiment with the same servers, run "make sandbox". To install mintlog on a cluster, see docs/quickstart.md.
+README.md lists the other pages of the manual.
 `)
 }
 
@@ -94,7 +94,7 @@ func (s *story) type_(person, command string) { fmt.Fprintf(s.out, "%s$ %s\n", p
 // typeLogin shows what logs in, or that the exchange stands in for it.
 func (s *story) typeLogin() {
 	if s.postgres == nil {
-		s.note("the password against the stored form, in place of psql:")
+		s.note("checking the password against the verifier instead of running psql:")
 		return
 	}
 	host, port, _ := net.SplitHostPort(s.postgres.Address()) // it is one of ours

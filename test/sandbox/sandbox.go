@@ -40,6 +40,10 @@ type Options struct {
 	// acknowledged outlives its processes but not the machine, and tests do not wait for a disk that others keep busy.
 	Synced bool
 
+	// NoControllerManager starts no kube-controller-manager, so that none has to be built. ClusterRoles are aggregated once,
+	// at startup. Nothing collects garbage or deletes namespaces.
+	NoControllerManager bool
+
 	ExtraAPIServerFlags []string // of every kube-apiserver, behind the sandbox's own: "--audit-webhook-config-file=…"
 }
 
@@ -92,7 +96,7 @@ func Start(ctx context.Context, options Options) (*Sandbox, error) {
 		return nil, errors.Join(fmt.Errorf("starting the sandbox: %w", err), s.Stop())
 	}
 	s.release = context.AfterFunc(ctx, func() { _ = s.Stop() })
-	s.say("the sandbox stands")
+	s.say("the sandbox is ready")
 	return s, nil
 }
 
@@ -177,11 +181,19 @@ func (s *Sandbox) startAll(ctx context.Context) error {
 			if err := s.layCustomResources(ctx); err != nil {
 				return fmt.Errorf("laying the custom resources: %w", err)
 			}
+			if s.options.NoControllerManager {
+				return nil
+			}
 			return s.startControllerManager(ctx)
 		},
 		func() error { return s.layAccess(ctx) },
 	); err != nil {
 		return err
+	}
+	if s.options.NoControllerManager {
+		if err := s.aggregateClusterRoles(ctx); err != nil {
+			return fmt.Errorf("aggregating ClusterRoles: %w", err)
+		}
 	}
 	return s.awaitTenantRoles(ctx)
 }
