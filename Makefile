@@ -1,52 +1,60 @@
-# mintlog: "make" alone lists what there is.
+# Run "make" to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help build tools test lint generate bench robustness demo release sandbox sandbox-down
+.NOTPARALLEL:
+.PHONY: help build tools test test-all test-cluster lint generate bench robustness demo release sandbox sandbox-down
+
+# Builds, tests and releases share these flags, so that each package is compiled once.
+export CGO_ENABLED := 0
+export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s
+# The compiler is faster with fewer collections. Programs that are measured or left running get Go's default.
+export GOGC := 400
+RUN := go run -exec 'env -u GOGC'
 
 help: ## print this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build mintlog and kubectl-credentials into bin/
 	@mkdir -p bin
-	go build -buildvcs=false -o bin/ ./cmd/mintlog ./cmd/kubectl-credentials
+	go build -o bin/ ./cmd/mintlog ./cmd/kubectl-credentials
 
-tools: ## build mintlog and all servers of the tests into bin/; the servers once (minutes the first time)
+tools: ## put mintlog and the servers and tools of test-all into bin/
 	@./test/tools/build.sh all
 
-test: tools ## run every test, the end-to-end ones on real servers
-	go test -timeout 20m -p 2 ./...
-	go -C cmd/fluentbit test -timeout 20m ./...
+demo: ## mint, log in and attribute a password on real local servers
+	@./test/tools/build.sh demo
+	@$(RUN) ./test/demo
 
-lint: ## go vet, staticcheck, gofmt, and the types of the page
-	go vet ./...
-	go -C cmd/fluentbit vet ./...
-	go -C deploy/dashboards/generator vet ./...
-	go -C deploy/release vet ./...
-	@echo staticcheck ./...
-	@staticcheck=$$(go -C test/tools/staticcheck tool -n staticcheck) && $$staticcheck ./... && (cd cmd/fluentbit && $$staticcheck ./...) && cd deploy/dashboards/generator && $$staticcheck ./...
-	@echo tsgo mint/page
-	@tsgo=$$(go -C test/tools/typescript tool -n tsgo) && $$tsgo --project mint/page
-	@unformatted=$$(gofmt -l .) && if [ -n "$$unformatted" ]; then echo "gofmt these: $$unformatted"; exit 1; fi
+test: ## run the unit tests and the main end-to-end tests
+	@./test/tools/build.sh test
+	./test/tools/suite.sh main
 
-generate: ## write what is generated anew: of the API types, and the dashboards
+test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database engines, HA and fault injection
+	./test/tools/suite.sh extended
+
+test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
+	@./test/tools/build.sh cluster
+	go test -vet=off -count=1 -timeout 60m -p 1 -v -tags cluster ./test/cluster/...
+
+lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
+	./test/tools/lint.sh
+
+generate: ## regenerate API code, dashboards, reference pages and version numbers
 	./mint/api/generate.sh
 	go -C deploy/dashboards/generator run . ../mintlog
+	MINTLOG_GENERATE=1 go test -vet=off -count=1 -p 1 -run '^TestGenerated' ./cmd/... ./test/reference
 
-bench: tools ## measure, and print one table
-	go run ./test/bench
+bench: tools ## run the benchmarks and print one table
+	$(RUN) ./test/bench $(ARGS)
 
-robustness: tools ## try to break mintlog for five minutes, or longer: FOR=1h
-	go run ./test/robustness $(if $(FOR),-for $(FOR))
+robustness: tools ## inject faults for five minutes, or longer with FOR=1h
+	$(RUN) ./test/robustness $(if $(FOR),-for $(FOR)) $(ARGS)
 
-demo: ## watch the main job on real servers
-	@./test/tools/build.sh demo
-	go run ./test/demo
-
-release: ## make what a release page has of this commit, into build/release; SYSTEMS=linux/amd64 for that alone
+release: ## build the release artifacts into build/release; SYSTEMS=linux/amd64 limits the platforms
 	go -C deploy/release run . $(SYSTEMS)
 
-sandbox: ## start the same servers and mintlog, and leave them running (.sandbox/env)
-	@./test/tools/build.sh demo
-	@go run ./test/sandbox/up
+sandbox: ## start the local servers and mintlog, and leave them running (.sandbox/env)
+	@./test/tools/build.sh test
+	@$(RUN) ./test/sandbox/up
 
-sandbox-down: ## stop what "make sandbox" started
-	@go run ./test/sandbox/up --down
+sandbox-down: ## stop the sandbox
+	@$(RUN) ./test/sandbox/up --down

@@ -19,11 +19,22 @@ import (
 // Installs says whether Need installs packages here: as root, where there is apt-get.
 func Installs() bool { return apt() != "" && os.Getuid() == 0 }
 
+// Allowed fails under "make test", which must not depend on a system package even on a machine that has it.
+func Allowed(name string) error {
+	if os.Getenv("MINTLOG_NO_SYSTEM_PACKAGES") != "" {
+		return fmt.Errorf("a test that needs the package %s must be listed in test/tools/extended.txt", name)
+	}
+	return nil
+}
+
 // Need makes sure that what a package brings is there. Where it is missing, the package is installed if this is Debian
 // and we are root, with a line of progress before and after (nil: nowhere); otherwise the error names the package. No
 // service of the package is started by its installation. Processes that need something at the same time wait for one
 // another.
 func Need(ctx context.Context, progress io.Writer, name string, there func() bool) error {
+	if err := Allowed(name); err != nil {
+		return err
+	}
 	if there() {
 		return nil
 	}
@@ -54,10 +65,10 @@ func find(program string) string {
 }
 
 // ErrMissing is returned by Need where a package is missing and is not ours to install.
-var ErrMissing = errors.New("missing, and not ours to install here")
+var ErrMissing = errors.New("not installed")
 
 func missing(name string) error {
-	return fmt.Errorf("the Debian package %[1]s, or what it brings, is %[2]w: apt-get install %[1]s", name, ErrMissing)
+	return fmt.Errorf("the Debian package %[1]s is %[2]w: apt-get install %[1]s", name, ErrMissing)
 }
 
 func apt() string {

@@ -15,6 +15,9 @@ import (
 
 // find is the folder of PostgreSQL's programs.
 func find(ctx context.Context, progress io.Writer) (string, error) {
+	if err := debian.Allowed("postgresql"); err != nil {
+		return "", err
+	}
 	if programs := installed(); programs != "" {
 		return programs, nil
 	}

@@ -1,16 +1,14 @@
 #!/usr/bin/env bash
-# build.sh demo|all: builds mintlog and the servers that the demo, or all tests, run, from their Go modules into bin/.
-# Each server lies in bin/cache/ under its version and is built once. It needs Go alone. Everything is built with the
-# same flags and, where modules are shared, the same versions (test/tools/versions_test.go), so that nothing is compiled
-# twice.
+# build.sh demo|test|all|cluster: puts mintlog and the programs that a make target runs into bin/. Each level includes
+# the ones before it. Prebuilt programs are used where prebuilt.sh finds them; the rest is built from Go modules, once per
+# version, into bin/cache/. Run it through make, which sets the compiler flags that all builds share.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 root=$PWD
-oldest=36 # the minor version of Kubernetes from which existing servers are taken
 mkdir -p bin/cache
 
-command -v go >/dev/null || { echo "go is missing: install Go 1.26 (https://go.dev/dl), and have its bin folder in PATH" >&2; exit 1; }
-trap 'kill $(jobs -p) 2>/dev/null; wait; echo "interrupted: what was built stays, the rest is built next time" >&2; exit 130' INT TERM HUP
+command -v go >/dev/null || { echo "go is missing: install Go 1.26 (https://go.dev/dl), and add it to PATH" >&2; exit 1; }
+trap 'kill $(jobs -p) 2>/dev/null; wait; echo "interrupted: the next run resumes the build" >&2; exit 130' INT TERM HUP
 
 # progress reads the packages that "go build -v" compiles and says how far it is: on a terminal in one line, elsewhere
 # every quarter of a minute.
@@ -24,7 +22,7 @@ progress() { # what total
     n=$((n + 1))
     if [ $((SECONDS - said)) -ge $every ] && [ $SECONDS -ge 2 ]; then
       said=$SECONDS
-      printf "%s: %d of %d packages, some %d min left   $end" "$1" "$n" "$2" $(((SECONDS * ($2 - n) / n + 59) / 60)) >&2
+      printf "%s: %d of %d packages, about %d min left   $end" "$1" "$n" "$2" $(((SECONDS * ($2 - n) / n + 59) / 60)) >&2
     fi
   done
 }
@@ -43,44 +41,70 @@ compile() { # what folder-of-module target ldflags package...
 
 # need links bin/<name> to the version in use, and builds what is missing: all at once, for linking takes one processor.
 need() { # folder package...
-  local folder=test/tools/$1 flags=-s path version name missing=() names=() versions=()
+  local folder=test/tools/$1 flags=-s path version name built missing=() files=() names=() versions=()
   shift
+  local listed
+  listed=$(go -C "$folder" list -find -f '{{.ImportPath}} {{.Module.Version}}' "$@")
   while read -r path version; do
     name=${path%/v[0-9]} name=${name##*/}
-    if [ "$name" = server ]; then name=etcd; fi
+    built=$name
+    case $folder/$name in
+      */servers/server) name=etcd ;;
+      */helm3/helm | */cloudnative-pg/manager) name=${folder##*/} ;;
+    esac
     if [[ $path = k8s.io/kubernetes/* ]]; then
       flags="-s -X k8s.io/component-base/version.gitVersion=$version -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=$(cut -d. -f2 <<<"$version")"
     fi
-    if [ ! -x "bin/cache/$name-$version" ]; then names+=("$name") versions+=("$version") missing+=("$path"); fi
+    if [ ! -x "bin/cache/$name-$version" ]; then files+=("$built") names+=("$name") versions+=("$version") missing+=("$path"); fi
     ln -sfn "cache/$name-$version" "bin/$name"
-  done < <(go -C "$folder" list -find -f '{{.ImportPath}} {{.Module.Version}}' "$@")
+  done <<<"$listed"
   if [ ${#missing[@]} -eq 0 ]; then return; fi
   local new=bin/cache/new-$$ i
   mkdir -p "$new"
   compile "${names[*]}" "$folder" "$root/$new/" "$flags" "${missing[@]}"
-  if [ -e "$new/server" ]; then mv "$new/server" "$new/etcd"; fi
-  for i in "${!names[@]}"; do mv "$new/${names[i]}" "bin/cache/${names[i]}-${versions[i]}"; done
+  for i in "${!names[@]}"; do mv "$new/${files[i]}" "bin/cache/${names[i]}-${versions[i]}"; done
   rmdir "$new"
 }
 
-# existing takes kube-apiserver, etcd and kubectl from where envtest has them.
-existing() {
-  [ -n "${KUBEBUILDER_ASSETS:-}" ] || return 1
-  local minor
-  minor=$("$KUBEBUILDER_ASSETS/kube-apiserver" --version | sed -n 's/^Kubernetes v1\.\([0-9]*\).*/\1/p') || return 1
-  if [ "${minor:-0}" -lt $oldest ]; then
-    echo "KUBEBUILDER_ASSETS has Kubernetes 1.${minor:-?}, and 1.$oldest is needed: building it" >&2
-    return 1
-  fi
-  for name in etcd kube-apiserver kubectl; do ln -sfn "$KUBEBUILDER_ASSETS/$name" "bin/$name"; done
-}
+# shellcheck source=test/tools/prebuilt.sh
+. test/tools/prebuilt.sh
 
-servers=(k8s.io/kubernetes/cmd/kube-controller-manager)
-if ! existing; then servers+=(go.etcd.io/etcd/server/v3 k8s.io/kubernetes/cmd/{kube-apiserver,kubectl}); fi
-need servers "${servers[@]}"
+kubernetes=(kube-apiserver kubectl)
+level=${1:-all}
+case $level in
+  demo) ;;
+  test | all) kubernetes+=(kube-controller-manager) ;;
+  cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
+  *) echo "usage: $0 demo|test|all|cluster" >&2; exit 2 ;;
+esac
+
+# Downloads overlap with the compilation of mintlog.
+link_kubernetes "${kubernetes[@]}" &
+compile "mintlog and its kubectl plugin" . "$root/bin/" -s ./cmd/mintlog ./cmd/kubectl-credentials
+wait $!
+
+servers=()
+for name in "${kubernetes[@]}"; do
+  if [ -x "bin/$name" ]; then continue; fi
+  if [ "$level" = cluster ]; then
+    echo "$name is missing: put the Kubernetes server and node binaries (1.$oldest_kubernetes or later) in PATH, or install micromamba" >&2
+    exit 1
+  fi
+  servers+=("k8s.io/kubernetes/cmd/$name")
+done
+case $level in
+  demo | test) link_etcd || servers+=(go.etcd.io/etcd/server/v3) ;;
+  *) servers+=(go.etcd.io/etcd/{server,etcdutl}/v3) ;; # a restore needs both at one version
+esac
+if [ ${#servers[@]} -gt 0 ]; then need servers "${servers[@]}"; fi
 need victorialogs tool
-if [ "${1:-all}" = all ]; then
-  need servers go.etcd.io/etcd/etcdutl/v3
-  for folder in nats helm flux prometheus; do need $folder tool; done
-fi
-compile "mintlog and its kubectl plugin" . "$root/bin/" "" ./cmd/mintlog ./cmd/kubectl-credentials
+if [ "$level" = demo ]; then exit; fi
+
+need nats tool
+if [ "$level" = test ]; then exit; fi
+
+link_helm helm 4 || need helm tool
+link_helm helm3 3 || need helm3 tool
+need flux tool
+need prometheus tool
+if [ "$level" = cluster ]; then need cloudnative-pg tool; fi

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Runs every static check, and fails if any of them does.
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit
+status=0
+
+check() { # directory command...
+  echo "${2##*/} ${*:3} (in $1)"
+  (cd "$1" && "${@:2}") || status=1
+}
+tool() { go -C "test/tools/$1" tool -n "$2"; }
+
+staticcheck=$(tool staticcheck staticcheck)
+for module in . deploy/dashboards/generator deploy/release; do
+  check $module go vet -tags cluster ./...
+  check $module "$staticcheck" -tags cluster ./...
+done
+CGO_ENABLED=1 check cmd/fluentbit go vet ./...
+CGO_ENABLED=1 check cmd/fluentbit "$staticcheck" ./...
+check . test/tools/apidiff.sh
+check . "$(tool typescript tsgo)" --project mint/page
+check . "$(tool actionlint actionlint)" .github/workflows/*.yaml
+
+unformatted=$(gofmt -l ./*.go cmd deploy ingest mint projector store test) || status=1
+if [ -n "$unformatted" ]; then
+  echo "run gofmt on: $unformatted" >&2
+  status=1
+fi
+exit $status

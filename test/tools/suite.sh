@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# suite.sh main|extended: runs one half of the tests. extended.txt lists the extended half, and the main half is everything
+# else, so every test runs exactly once.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+patterns=() names=()
+while read -r entry _; do
+  case $entry in
+    '' | '#'*) ;;
+    Test*) names+=("$entry") ;;
+    *) patterns+=("$entry") ;;
+  esac
+done <test/tools/extended.txt
+expression="^($(IFS='|' && echo "${names[*]}"))\$"
+
+directories() { go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$@" | sed "s|^$(go list -m)|.|"; }
+extended=$(directories "${patterns[@]}")
+main=$(directories ./... | grep -vxF "$extended")
+
+# make lint runs go vet. Results are not cached, because most depend on the programs in bin/.
+run() { xargs go test "$@" -vet=off -count=1 -timeout 30m -p 3; }
+
+case ${1:-} in
+  main) MINTLOG_NO_SYSTEM_PACKAGES=1 run -skip "$expression" <<<"$main" ;;
+  extended)
+    mixed=
+    for name in "${names[@]}"; do
+      found=$(grep -rl --include='*_test.go' --exclude-dir=bin "^func $name(" . | sed 's|/[^/]*$||' | grep -xF "$main") ||
+        { echo "test/tools/extended.txt: no package of the main suite has $name" >&2; exit 1; }
+      mixed+=$found$'\n'
+    done
+    status=0
+    run <<<"$extended" || status=1
+    sort -u <<<"$mixed" | run -run "$expression" || status=1
+    CGO_ENABLED=1 run -C cmd/fluentbit <<<./... || status=1
+    exit $status
+    ;;
+  *) echo "usage: $0 main|extended" >&2; exit 2 ;;
+esac
