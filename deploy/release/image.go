@@ -18,7 +18,7 @@ import (
 // repository is where the chart looks for the image by default.
 const repository = "ghcr.io/mintlog/mintlog"
 
-// image is one archive with an image for each processor: the binary and nothing else, run by nobody.
+// image is one archive with an image for each processor: the two binaries and nothing else, run by nobody.
 func (m *maker) image() error {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	for _, system := range images {
@@ -58,8 +58,12 @@ func (m *maker) imageOf(system string) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+	plugin, err := m.build("kubectl-credentials", system)
+	if err != nil {
+		return nil, err
+	}
 	var content bytes.Buffer
-	if err := m.tar(&content, file{"mintlog", binary, 0o755}); err != nil {
+	if err := m.tar(&content, file{"mintlog", binary, 0o755}, file{"kubectl-credentials", plugin, 0o755}); err != nil {
 		return nil, err
 	}
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content.Bytes())), nil },

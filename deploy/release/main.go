@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,21 +40,21 @@ func main() {
 // A maker writes files into a folder; what it writes bears the time of the commit.
 type maker struct {
 	root, folder string
-	version      string // of the binaries, by git: v1.2.3, or what a commit has of one
+	version      string // such as v1.2.3
 	at           time.Time
 }
 
 func release() error {
 	root, err := output("git", "rev-parse", "--show-toplevel")
 	if err != nil {
-		return fmt.Errorf("a release is made from a git checkout: %w", err)
+		return fmt.Errorf("a release must be built from a git checkout: %w", err)
 	}
 	changed, err := output("git", "-C", root, "status", "--porcelain")
 	if err != nil {
 		return err
 	}
 	if changed != "" {
-		return errors.New("commit or stash what is changed first: a release is what a commit has")
+		return errors.New("the working tree has uncommitted changes: commit or stash them first")
 	}
 	committed, err := output("git", "-C", root, "log", "-1", "--format=%ct")
 	if err != nil {
@@ -66,6 +65,9 @@ func release() error {
 		return err
 	}
 	m := &maker{root: root, folder: filepath.Join(root, "build", "release"), at: time.Unix(seconds, 0).UTC()}
+	if m.version, err = releaseVersion(root); err != nil {
+		return err
+	}
 	if err := os.RemoveAll(m.folder); err != nil {
 		return err
 	}
@@ -77,8 +79,22 @@ func release() error {
 			return err
 		}
 	}
-	fmt.Println("made", m.version, "in", m.folder)
+	fmt.Println("built", m.version, "in", m.folder)
 	return nil
+}
+
+// releaseVersion reads the version of a checkout. A version tag on its commit must match.
+func releaseVersion(root string) (string, error) {
+	number, err := os.ReadFile(filepath.Join(root, "cmd", "version", "VERSION"))
+	if err != nil {
+		return "", err
+	}
+	version := "v" + strings.TrimSpace(string(number))
+	tags, err := output("git", "-C", root, "tag", "--points-at", "HEAD", "--list", "v*")
+	if tags != "" && tags != version {
+		return "", fmt.Errorf("the commit is tagged %q, but cmd/version/VERSION says %s", tags, version)
+	}
+	return version, err
 }
 
 // output is what a command prints, without its last line break.
@@ -96,7 +112,7 @@ func (m *maker) build(command, system string) ([]byte, error) {
 	goos, goarch, _ := strings.Cut(system, "/")
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w", "-o", file, "./cmd/"+command)
 	build.Dir, build.Stderr = m.root, os.Stderr
-	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOOS="+goos, "GOARCH="+goarch)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch)
 	if err := build.Run(); err != nil {
 		return nil, fmt.Errorf("build %s for %s: %w", command, system, err)
 	}
@@ -105,7 +121,6 @@ func (m *maker) build(command, system string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.version = info.Main.Version
 	if err := m.write(command+".sbom.json", sbom(info)); err != nil {
 		return nil, err
 	}
@@ -164,18 +179,13 @@ func (m *maker) krew() error {
 	return m.write("krew-credentials.yaml", filled.Bytes())
 }
 
-var chartVersion = regexp.MustCompile(`(?m)^(version|appVersion): .*$`)
-
-// chart is what "helm package" makes, with the version of the binaries.
+// chart is what "helm package" makes.
 func (m *maker) chart() error {
 	files, err := under(filepath.Join(m.root, "deploy", "chart", "mintlog"))
 	if err != nil {
 		return err
 	}
 	for i := range files {
-		if files[i].name == "Chart.yaml" {
-			files[i].content = chartVersion.ReplaceAll(files[i].content, []byte("$1: "+strings.TrimPrefix(m.version, "v")))
-		}
 		files[i].name = "mintlog/" + files[i].name
 	}
 	// Helm reads Chart.yaml first.
