@@ -16,16 +16,16 @@ func pageCommand() *cobra.Command {
 	address, path := ":8080", "/credentials"
 	c := running(&cobra.Command{
 		Use:   "page",
-		Short: "Serve the page in which tenants look after their credentials",
-		Long: `page serves the files of "kubectl credentials ui" on a dashboard's host. It asks
-nothing of the cluster: the browser asks /apis of that host, and the dashboard,
-behind whose login it is, adds the caller's token there.`,
+		Short: "Serve the web UI",
+		Long: `page serves the web UI's static files on a dashboard's host. It has no access to
+the cluster: the browser calls /apis on the same host, and the dashboard adds
+the token of the logged-in user.`,
 		Example: `  mintlog page --path /credentials`,
 	}, func(_ context.Context, p runtime) ([]part, error) {
-		return []part{p.serve("the page", "--address", address, page.Files(path))}, nil
+		return []part{p.serve("the web UI", "--address", address, page.Files(path))}, nil
 	})
-	isPath := func(given string) error { return unless(below.MatchString(given), "it is a path like /credentials") }
-	c.Flags().Var(text{&address, isAddress}, "address", "where the page is served over HTTP; the dashboard's host has TLS")
-	c.Flags().Var(text{&path, isPath}, "path", "path of the page on the dashboard's host")
+	isPath := func(given string) error { return unless(below.MatchString(given), "must be a path such as /credentials") }
+	c.Flags().Var(text{&address, isAddress}, "address", "HTTP listen address; the dashboard's host terminates TLS")
+	c.Flags().Var(text{&path, isPath}, "path", "path of the web UI on the dashboard's host")
 	return c
 }

@@ -28,7 +28,7 @@ const (
 // forwarded are the paths that the page asks for, as they stand in the request line, by method. There are no others.
 var forwarded = map[string]*regexp.Regexp{
 	http.MethodGet: regexp.MustCompile(`^(` + credentials + `(/` + name + `)?|/api/v1/namespaces|/apis/core\.cozystack\.io/v1alpha1/tenantnamespaces|` +
-		`/apis/rbac\.authorization\.k8s\.io/v1/rolebindings\?fieldSelector=metadata\.name%3Dmintlog-mint)$`),
+		`/apis/credentials\.cozystack\.io/v1alpha1/credentials|/apis/rbac\.authorization\.k8s\.io/v1/rolebindings\?fieldSelector=metadata\.name%3Dmintlog-mint)$`),
 	http.MethodPost: regexp.MustCompile(`^(` + credentials + `/` + name + `/(mint|revoke)\?fieldValidation=Strict|` +
 		`/apis/authorization\.k8s\.io/v1/selfsubjectaccessreviews|/apis/authentication\.k8s\.io/v1/selfsubjectreviews)$`),
 }
@@ -59,7 +59,7 @@ func NewLocal(server *url.URL, identity http.RoundTripper) *Local {
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			http.Error(w, "no answer from the cluster", http.StatusBadGateway) // the error may quote the address with what is in it
+			http.Error(w, "no response from the cluster", http.StatusBadGateway) // the error may quote the address with what is in it
 		},
 		ErrorLog: log.New(io.Discard, "", 0),
 	}}
@@ -95,18 +95,18 @@ func (l *Local) refuse(r *http.Request) (int, string) {
 	server, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	switch {
 	case err != nil || host != "127.0.0.1" && host != "localhost": // a name that somebody points here
-		return http.StatusMisdirectedRequest, "this is no server of that name"
+		return http.StatusMisdirectedRequest, "the Host header must be 127.0.0.1 or localhost"
 	case !belongs(r.RemoteAddr, server.String(), l.user):
-		return http.StatusForbidden, "this page belongs to another user of this machine"
+		return http.StatusForbidden, "this web UI belongs to another user of this machine"
 	}
 	if content, _ := file(r.URL.Path); content != nil && r.Method == http.MethodGet {
 		return 0, ""
 	}
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get(KeyHeader)), []byte(l.key)) != 1 {
-		return http.StatusUnauthorized, "open the address that the command printed"
+		return http.StatusUnauthorized, "open the URL that the command printed"
 	}
 	if paths := forwarded[r.Method]; paths == nil || !paths.MatchString(r.RequestURI) {
-		return http.StatusForbidden, "the page does not ask for this"
+		return http.StatusForbidden, "the web UI does not forward this request"
 	}
 	return 0, ""
 }

@@ -15,16 +15,15 @@ var embedded embed.FS
 
 // types are what the files of the page are: the table of the machine may say something else of them.
 var types = map[string]string{
-	".html":    "text/html; charset=utf-8",
-	".js":      "text/javascript; charset=utf-8",
-	".css":     "text/css; charset=utf-8",
-	".svg":     "image/svg+xml",
-	".LICENSE": "text/plain; charset=utf-8",
+	".html": "text/html; charset=utf-8",
+	".js":   "text/javascript; charset=utf-8",
+	".css":  "text/css; charset=utf-8",
+	".svg":  "image/svg+xml",
 }
 
-// policy lets the page use its own files and its own origin. Text becomes markup in the templates of lit-html only.
+// policy lets the page use its own files and its own origin. No script can turn text into markup.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types lit-html"
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 // secure sets what every answer has.
 func secure(h http.Header) {

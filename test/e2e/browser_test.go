@@ -3,9 +3,9 @@ package e2e
 import (
 	"bufio"
 	"context"
-	_ "embed"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -25,22 +25,33 @@ import (
 	"github.com/mintlog/mintlog/test/debian"
 )
 
-// axe finds what keeps people from using a page. It is axe-core 4.14.1 as released, under the Mozilla Public License 2.0.
-//
-//go:embed testdata/axe.min.js
-var axe string
+// installAxe installs the accessibility checker that testdata/axe pins and returns its source.
+func installAxe(t *testing.T) string {
+	t.Helper()
+	npm, err := debian.NeedProgram(t.Context(), os.Stderr, "npm", "npm")
+	require.NoError(t, err)
+	install := exec.CommandContext(t.Context(), npm, "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
+	install.Dir = t.TempDir()
+	require.NoError(t, os.CopyFS(install.Dir, os.DirFS("testdata/axe")))
+	output, err := install.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	source, err := os.ReadFile(filepath.Join(install.Dir, "node_modules", "axe-core", "axe.min.js"))
+	require.NoError(t, err)
+	return string(source)
+}
 
 // A browser is shared by the tests of the page. Each has a window of its own, one after the other.
 type browser struct {
 	context.Context
 	profile string
+	axe     string
 }
 
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
 	program, err := debian.NeedProgram(t.Context(), os.Stderr, "chromium", "chromium")
 	require.NoError(t, err)
-	b := &browser{profile: t.TempDir()}
+	b := &browser{profile: t.TempDir(), axe: installAxe(t)}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.UserDataDir(b.profile), chromedp.NoSandbox)
 	allocator, end := chromedp.NewExecAllocator(context.Background(), options...) // a test's context ends before its cleanups run
 	t.Cleanup(end)
@@ -54,6 +65,7 @@ type window struct {
 	context.Context
 	t      *testing.T
 	origin string
+	axe    string
 	end    func() // ends the command that serves the page
 }
 
@@ -61,7 +73,7 @@ func (b *browser) open(t *testing.T, address string) *window {
 	t.Helper()
 	tab, closeIt := chromedp.NewContext(b)
 	t.Cleanup(closeIt)
-	w := &window{Context: tab, t: t}
+	w := &window{Context: tab, t: t, axe: b.axe}
 	require.NoError(t, chromedp.Do(w), "a window lives as long as the context that it is opened with")
 	w.origin, _, _ = strings.Cut(address, "#")
 	w.do(chromedp.Navigate(address))
@@ -187,7 +199,7 @@ func (w *window) picture(name string) {
 func (w *window) violations() []string {
 	w.t.Helper()
 	if !evaluate[bool](w, `'axe' in window`) {
-		evaluate[bool](w, axe+"; true")
+		evaluate[bool](w, w.axe+"; true")
 	}
 	return evaluate[[]string](w, `axe.run({ resultTypes: ['violations'] }).then(({ violations }) =>
 		violations.flatMap((v) => v.nodes.map((n) => v.help + ': ' + n.target + ' ' + n.failureSummary)))`)

@@ -57,15 +57,15 @@ async function ask(path, body) {
     });
     text = await response.text();
   } catch {
-    throw new Refusal(0, 'no answer came');
+    throw new Refusal(0, 'no response');
   }
-  if (response.type === 'opaqueredirect') throw new Refusal(401, 'the dashboard asks for a login');
+  if (response.type === 'opaqueredirect') throw new Refusal(401, 'the dashboard requires a login');
   let answer;
   try {
     answer = JSON.parse(text);
   } catch {
     // An error of what stands between, or an answer that was cut off. It is not quoted: it may hold a password.
-    throw new Refusal(response.ok ? 0 : response.status, response.ok ? 'the answer could not be read' : response.statusText);
+    throw new Refusal(response.ok ? 0 : response.status, response.ok ? 'the response could not be read' : response.statusText);
   }
   if (!response.ok) throw new Refusal(response.status, String(answer.message ?? response.statusText));
   return answer;
@@ -76,6 +76,9 @@ const credentials = (namespace) => `${group}/namespaces/${encodeURIComponent(nam
 
 /** @param {string} namespace @returns {Promise<Credential[]>} */
 export const list = async (namespace) => (await ask(credentials(namespace))).items;
+
+/** Requires cluster-wide list permission. @returns {Promise<Credential[]>} */
+export const listAll = async () => (await ask(`${group}/credentials`)).items;
 
 /** @param {string} namespace @param {string} name @returns {Promise<Credential>} */
 export const get = (namespace, name) => ask(`${credentials(namespace)}/${encodeURIComponent(name)}`);
@@ -95,7 +98,7 @@ export async function change(verb, shown) {
     kind: verb === 'mint' ? 'CredentialMint' : 'CredentialRevoke',
     spec: { preconditions: newest ? { uid, id: newest.id } : { uid, resourceVersion } },
   });
-  if (!answer.status?.id || (verb === 'mint' && !answer.status.password)) throw new Refusal(0, 'the answer says nothing');
+  if (!answer.status?.id || (verb === 'mint' && !answer.status.password)) throw new Refusal(0, 'the response is incomplete');
   return answer.status;
 }
 

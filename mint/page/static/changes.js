@@ -1,8 +1,8 @@
 // Who changed what, in all tenants that the caller may read.
 
-import { html, nothing } from './lit-html.js';
-import { list, Refusal } from './api.js';
-import { actor, address, notice, search, title, warned, writer } from './parts.js';
+import { h } from './dom.js';
+import { list, listAll, Refusal } from './api.js';
+import { actor, address, notice, search, statusLine, title, warned, writer } from './parts.js';
 import { clock, day, visible, what, who } from './words.js';
 
 /**
@@ -10,7 +10,7 @@ import { clock, day, visible, what, who } from './words.js';
  * @typedef {import('./api.js').Finding} Finding
  * @typedef {import('./api.js').Operation} Operation
  * @typedef {{ credential: Credential, at?: string, operation?: Operation, findings: Finding[] }} Change  without an operation: something that is wrong since then
- * @typedef {{ rows: Map<string, Change[]>, of: number, read: number, passed: number, silent: string[] }} Changes  rows: by tenant
+ * @typedef {{ rows: Map<string, Change[]>, of: number, read: number, passed: number, silent: string[], clusterWide?: boolean }} Changes  rows: by tenant
  * @typedef {import('./main.js').State} State
  * @typedef {import('./views.js').Actions} Actions
  */
@@ -22,7 +22,7 @@ const atOnce = 6;
 export const some = 200;
 
 /**
- * Reads one tenant after the other.
+ * Lists all namespaces in one request if the caller is allowed to, and otherwise each tenant in turn.
  * @param {string[]} tenants
  * @param {Map<string, Change[]>} rows what an earlier look has found, which stays until it is read again
  * @param {(changes: Changes) => boolean} show is called with what is known so far; false: nobody looks any more
@@ -31,6 +31,13 @@ export async function readAll(tenants, rows, show) {
   /** @type {Changes} */
   const changes = { rows, of: tenants.length, read: 0, passed: 0, silent: [] };
   show(changes);
+  const all = await listAll().catch(() => undefined); // the requests below report any error that is not specific to this one
+  if (all) {
+    rows.clear();
+    for (const [tenant, credentials] of Map.groupBy(all, (c) => c.metadata.namespace)) rows.set(tenant, credentials.flatMap(changesOf));
+    show({ ...changes, read: changes.of, clusterWide: true });
+    return;
+  }
   const left = tenants.values();
   const work = async () => {
     for (const tenant of left) {
@@ -68,44 +75,42 @@ const textOf = ({ credential: { metadata, spec }, operation: o, findings }) =>
 
 /** @param {State} state @param {Actions} actions */
 export function everything({ changes, tenants, namespace, filter, problemsOnly, shown }, actions) {
-  if (!changes) return html`<p class="quiet" role="status">Reading…</p>`;
-  if (changes.of === 0) return notice('Which tenant?', 'You may not list tenants. Type the name of yours above.');
+  if (!changes) return statusLine('Loading…');
+  if (changes.of === 0 && !changes.clusterWide) return notice('Select a tenant', 'You do not have permission to list tenants. Enter the name of your namespace above.');
   const found = [...changes.rows.values()].flat()
     .filter((c) => (!problemsOnly || c.findings.length > 0) && textOf(c).includes(filter.toLowerCase()))
     .sort(({ at: a = '' }, { at: b = '' }) => (a < b ? 1 : a > b ? -1 : 0));
   const days = Map.groupBy(found.slice(0, shown), ({ at }) => (at ? day(at) : 'At an unknown time'));
   const done = changes.read === changes.of;
-  return html`
-    <div class="bar">
-      <h1>Who changed what</h1>
-      <div class="tools">
-        <label><input type="checkbox" .checked=${problemsOnly} @change=${actions.toggleProblems}> Problems only</label>
-        ${search(actions.filter, filter)}
-        <button ?disabled=${!done} @click=${actions.refresh}>Read again</button>
-      </div>
-    </div>
-    ${done ? html`<p class="quiet" role="status">${summary(changes, found.length, tenants.length === 0 ? namespace : '')}</p>`
-      : html`<label class="progress quiet">${changes.read} of ${changes.of} tenants read <progress max=${changes.of} value=${changes.read}></progress></label>`}
-    ${[...days].map(([name, rows]) => html`<section class="day"><h2>${name}</h2><ol class="history changes">${rows.map(row)}</ol></section>`)}
-    ${found.length > shown ? html`<p><button @click=${actions.showMore}>Show older ones</button></p>` : nothing}
-    <p class="quiet">Each account keeps its last ten changes. Older ones are in VictoriaLogs: the platform's administrators ask
-      <code>mintlog who</code>.</p>`;
+  return [
+    h('div', { class: 'bar' },
+      h('h1', {}, 'Who changed what'),
+      h('div', { class: 'tools' },
+        h('label', {}, h('input', { type: 'checkbox', checked: problemsOnly, onchange: actions.toggleProblems }), ' Findings only'),
+        search(actions.filter, filter),
+        h('button', { disabled: !done, onclick: actions.refresh }, 'Refresh'))),
+    done ? statusLine(summary(changes, found.length, tenants.length === 0 && !changes.clusterWide ? namespace : ''))
+      : h('label', { class: 'progress quiet' }, `${changes.read} of ${changes.of} tenants loaded `, h('progress', { max: changes.of, value: changes.read })),
+    // One element, so that the button below keeps the focus when it adds a day.
+    h('div', { class: 'group' }, [...days].map(([name, rows]) => h('section', { class: 'day' }, h('h2', {}, name), h('ol', { class: 'history changes' }, rows.map(row))))),
+    found.length > shown ? h('p', {}, h('button', { onclick: actions.showMore }, 'Show older changes')) : null,
+    h('p', { class: 'quiet' }, 'Each account keeps its last ten operations. Platform administrators can query older ones with ', h('code', {}, 'mintlog who'), '.'),
+  ];
 }
 
 /** @param {Changes} changes @param {number} found @param {string} alone the only tenant that is known */
 function summary({ of, passed, silent }, found, alone) {
   return [
     found === 0 ? 'Nothing found.' : found === 1 ? 'One change.' : `${found} changes.`,
-    alone && `You may not list tenants: this is ${visible(alone)} alone.`,
-    passed > 0 && `Not shown: ${passed} of ${of} tenants (not enrolled, or you may not look there).`,
-    silent.length > 0 && `No answer for ${silent.slice(0, 5).map(visible).join(', ')}${silent.length > 5 ? ` and ${silent.length - 5} more` : ''}: read again.`,
+    alone && `You do not have permission to list tenants, so only ${visible(alone)} is shown.`,
+    passed > 0 && `Not shown: ${passed} of ${of} tenants (not enrolled, or access denied).`,
+    silent.length > 0 && `No response for ${silent.slice(0, 5).map(visible).join(', ')}${silent.length > 5 ? ` and ${silent.length - 5} more` : ''}. Refresh to retry.`,
   ].filter(Boolean).join(' ');
 }
 
 /** @param {Change} c */
-const row = ({ credential: { metadata }, operation: o, findings }) => html`<li class=${o?.operation.toLowerCase() ?? 'wrong'}>
-  <span class="what">${o ? what(o) : title(findings[0])}</span>
-  <span class="where"><a href=${address(metadata.namespace, metadata.name)}>${metadata.name}</a> <small>${metadata.namespace}</small></span>
-  <span class="who">${o ? [actor(o), warned(findings)] : writer(findings)}</span>
-  ${o ? html`<time datetime=${o.at} title=${new Date(o.at).toLocaleString()}>${clock(o.at)}</time>` : nothing}
-</li>`;
+const row = ({ credential: { metadata }, operation: o, findings }) => h('li', { class: o?.operation.toLowerCase() ?? 'wrong' },
+  h('span', { class: 'what' }, o ? what(o) : title(findings[0])),
+  h('span', { class: 'where' }, h('a', { href: address(metadata.namespace, metadata.name) }, metadata.name), ' ', h('small', {}, metadata.namespace)),
+  h('span', { class: 'who' }, o ? [actor(o), warned(findings)] : writer(findings)),
+  o && h('time', { datetime: o.at, title: new Date(o.at).toLocaleString() }, clock(o.at)));

@@ -1,11 +1,12 @@
 // Asks before a password is changed, and shows the new one: once, and nowhere but here.
 
-import { html, nothing, render } from './lit-html.js';
+import { h, render } from './dom.js';
 import { change, Refusal } from './api.js';
 import { forms, formsOf } from './forms.js';
+import { isolated } from './parts.js';
 import { name, visible } from './words.js';
 
-/** @typedef {import('./api.js').Credential} Credential @typedef {import('./api.js').Answer} Answer */
+/** @typedef {import('./api.js').Credential} Credential @typedef {import('./api.js').Answer} Answer @typedef {import('./dom.js').Content} Content */
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById('dialog'));
 const hostName = /^[A-Za-z0-9_.:%-]+$/;
@@ -13,7 +14,7 @@ const hostName = /^[A-Za-z0-9_.:%-]+$/;
 /** Shows nothing any more, and forgets what was shown. */
 function close() {
   removeEventListener('beforeunload', keep);
-  render(nothing, dialog);
+  dialog.replaceChildren();
   dialog.close();
 }
 
@@ -22,13 +23,14 @@ const keep = (event) => event.preventDefault();
 
 addEventListener('pagehide', close);
 
-/** Shows the next step, and says what Escape does: nothing, unless it is given. @param {unknown} step @param {() => void} [escape] */
+/** Shows the next step, and says what Escape does: nothing, unless it is given. @param {Content} step @param {() => void} [escape] */
 function show(step, escape) {
   dialog.setAttribute('closedby', escape ? 'closerequest' : 'none');
   dialog.oncancel = (event) => {
     event.preventDefault(); // browsers that do not know closedby close at the next Escape but one
     escape?.();
   };
+  dialog.replaceChildren();
   render(step, dialog);
   /** @type {HTMLElement | null} */ (dialog.querySelector('[autofocus]'))?.focus();
 }
@@ -69,31 +71,44 @@ export function askFor(verb, shown, changed) {
 /** @param {Credential} c @param {() => void} send @param {() => void} cancel */
 function askMint({ spec, status }, send, cancel) {
   const unused = status.password.origin === 'NotIssued' || status.password.origin === 'Revoked';
-  return html`<h2 id="question">New password for <bdi>${name(spec.username)}</bdi></h2>
-    <p>${unused && !status.findings?.length
-      ? 'It works as soon as the database has taken it.'
-      : 'The old password stops working as soon as the database has taken the new one, mostly within seconds. Whoever uses it is locked out.'}</p>
-    <p class="buttons"><button autofocus @click=${cancel}>Cancel</button><button class="main" @click=${send}>Make a new password</button></p>`;
+  return [
+    heading('New password for ', isolated(name(spec.username))),
+    h('p', {}, unused && !status.findings?.length
+      ? 'It works as soon as the database has applied it.'
+      : 'The old password stops working as soon as the database has applied the new one, usually within seconds. Clients that use it are locked out.'),
+    buttons(h('button', { autofocus: true, onclick: cancel }, 'Cancel'), h('button', { class: 'main', onclick: send }, 'Generate password')),
+  ];
 }
 
-/** @param {Credential} c @param {() => void} send @param {() => void} cancel */
-const askRevoke = ({ spec }, send, cancel) => html`<h2 id="question">Revoke the password of <bdi>${name(spec.username)}</bdi></h2>
-  <p>Whoever uses it is locked out as soon as the database has taken the change. Open connections may stay.</p>
-  <p class="buttons"><button autofocus @click=${cancel}>Cancel</button><button class="danger" @click=${send}>Revoke</button></p>`;
+/** @param {...Content} text */
+const heading = (...text) => h('h2', { id: 'question' }, text);
 
-const busy = () => html`<h2 id="question">One moment…</h2><p role="status">The cluster is asked, once.</p>`;
+/** @param {...Content} children */
+const buttons = (...children) => h('p', { class: 'buttons' }, children);
+
+/** @param {Credential} c @param {() => void} send @param {() => void} cancel */
+const askRevoke = ({ spec }, send, cancel) => [
+  heading('Revoke the password of ', isolated(name(spec.username))),
+  h('p', {}, 'Clients that use it are locked out as soon as the database has applied the change. Existing connections may stay open.'),
+  buttons(h('button', { autofocus: true, onclick: cancel }, 'Cancel'), h('button', { class: 'danger', onclick: send }, 'Revoke')),
+];
+
+const busy = () => [heading('One moment…'), h('p', { role: 'status' }, 'Sending the request.')];
 
 /** @param {Refusal} refusal @param {'mint' | 'revoke'} verb @param {() => void} done */
 function failed({ code, message }, verb, done) {
   const known = code >= 400 && code < 500;
-  const title = code === 409 ? 'Somebody was faster' : known ? 'Nothing was changed' : 'The answer was lost';
-  const text = code === 409 ? 'The password was changed since you looked, or the account is another one. You replaced nothing. Look at the history first.'
-    : known ? 'The cluster refused it.'
-    : verb === 'mint' ? 'It is not known whether the password was changed. If the history has a new entry, nobody has it: make another.'
-    : 'It is not known whether the password was revoked. If the history has no new entry, revoke again.';
-  return html`<h2 id="question">${title}</h2><p role="alert">${text}</p>
-    ${code === 409 ? nothing : html`<p class="quiet"><small><bdi>${visible(message)}</bdi></small></p>`}
-    <p class="buttons"><button class="main" autofocus @click=${done}>Close</button></p>`;
+  const title = code === 409 ? 'Conflicting change' : known ? 'Nothing was changed' : 'The response was lost';
+  const text = code === 409 ? 'The password was changed or the account was recreated since this page loaded. Your request changed nothing. Check the history first.'
+    : known ? 'The cluster rejected the request.'
+    : verb === 'mint' ? 'The password may have changed. If the history has a new entry, nobody received that password: generate another.'
+    : 'The password may not have been revoked. If the history has no new entry, revoke it again.';
+  return [
+    heading(title),
+    h('p', { role: 'alert' }, text),
+    code === 409 ? null : h('p', { class: 'quiet' }, h('small', {}, isolated(visible(message)))),
+    buttons(h('button', { class: 'main', autofocus: true, onclick: done }, 'Close')),
+  ];
 }
 
 /** Shows a password until the person has saved it. @param {Answer} login @param {string} kind @param {() => void} done */
@@ -112,16 +127,18 @@ function present(login, kind, done) {
     };
     const copy = () => navigator.clipboard.writeText(text ?? '').then(
       () => { copied = 'Copied.'; draw(); },
-      () => { copied = 'The browser does not let it be copied: select it.'; draw(); });
-    return html`<h2 id="question">The new password of <bdi>${name(login.username)}</bdi></h2>
-      <p>This is the one time it is shown. Save it now.</p>
-      <div class="forms" role="group" aria-label="Written as">${formsOf(kind).map((f) => html`
-        <button aria-pressed=${f === form} @click=${choose(f)}>${forms[f].label}</button>`)}</div>
-      <pre class="secret" translate="no" tabindex="0" autofocus aria-label="What to save">${text ?? 'The user name does not fit into this form.'}</pre>
-      ${form === 'password' ? nothing : html`<label class="host">Host of the database, if you like to fill it in
-        <input @input=${typed} autocomplete="off" spellcheck="false" autocapitalize="none"></label>`}
-      <p class="buttons"><span role="status">${copied}</span>
-        <button ?disabled=${text === null} @click=${copy}>Copy</button><button class="main" @click=${done}>I have saved it</button></p>`;
+      () => { copied = 'Clipboard access was denied. Select the text to copy it.'; draw(); });
+    return [
+      heading('The new password of ', isolated(name(login.username))),
+      h('p', {}, 'It is shown only once. Save it now.'),
+      h('div', { class: 'forms', role: 'group', 'aria-label': 'Format' },
+        formsOf(kind).map((f) => h('button', { 'aria-pressed': String(f === form), onclick: choose(f) }, forms[f].label))),
+      h('pre', { class: 'secret', translate: 'no', tabindex: 0, autofocus: true, 'aria-label': 'Value to save' }, text ?? 'This format cannot represent the user name.'),
+      form === 'password' ? null : h('label', { class: 'host' }, 'Database host (optional) ',
+        h('input', { oninput: typed, autocomplete: 'off', spellcheck: 'false', autocapitalize: 'none' })),
+      buttons(h('span', { role: 'status' }, copied),
+        h('button', { disabled: text === null, onclick: copy }, 'Copy'), h('button', { class: 'main', onclick: done }, 'I have saved it')),
+    ];
   };
   const draw = () => render(content(), dialog);
   show(content());

@@ -1,6 +1,6 @@
 // Reads what the address names, shows it, and keeps it fresh.
 
-import { render } from './lit-html.js';
+import { render } from './dom.js';
 import * as api from './api.js';
 import { readAll, some } from './changes.js';
 import { askFor } from './dialog.js';

@@ -1,20 +1,27 @@
 // What several views are made of.
 
-import { html, nothing } from './lit-html.js';
+import { h } from './dom.js';
 import { meanings, visible, who } from './words.js';
 
 /**
  * @typedef {import('./api.js').Finding} Finding
  * @typedef {import('./api.js').Operation} Operation
+ * @typedef {import('./dom.js').Content} Content
  */
 
-/** @param {unknown} title @param {unknown} text @param {unknown} [action] */
-export const notice = (title, text, action = nothing) => html`<section class="notice"><h1>${title}</h1><p>${text}</p>${action}</section>`;
+/** @param {Content} title @param {Content} text @param {Content} [action] */
+export const notice = (title, text, action) => h('section', { class: 'notice' }, h('h1', {}, title), h('p', {}, text), action);
+
+/** Keeps the writing direction of a user's text from affecting its surroundings. @param {Content} text */
+export const isolated = (text) => h('bdi', {}, text);
+
+/** @param {string} text */
+export const statusLine = (text) => h('p', { class: 'quiet', role: 'status' }, text);
 
 /** @param {Pick<Operation, 'attribution' | 'by' | 'impersonatedBy'>} o */
 export function actor(o) {
   const { text, own } = who(o);
-  return html`<bdi class=${own ? 'own' : 'person'}>${text}</bdi>`;
+  return h('bdi', { class: own ? 'own' : 'person' }, text);
 }
 
 /** Who wrote a password by hand, if somebody did. @param {Finding[]} findings */
@@ -27,12 +34,14 @@ export function writer(findings) {
 export const title = (f) => meanings[f.type]?.[0] ?? visible(f.type);
 
 /** What is wrong, in a word for each, or their number. @param {Finding[]} findings */
-export const warned = (findings) => findings.length === 0 ? nothing
-  : html`<span class="badge warn">${findings.length === 1 ? title(findings[0]) : `${findings.length} warnings`}</span>`;
+export const warned = (findings) => findings.length === 0 ? null
+  : h('span', { class: 'badge warn' }, findings.length === 1 ? title(findings[0]) : `${findings.length} findings`);
 
 /** @param {string} namespace @param {string} [name] */
 export const address = (namespace, name) => '#/' + [namespace, ...(name ? [name] : [])].map(encodeURIComponent).join('/');
 
 /** @param {(text: string) => void} filter @param {string} text */
-export const search = (filter, text) => html`<input type="search" aria-label="Filter" placeholder="Filter" .value=${text}
-  @input=${(/** @type {Event} */ event) => filter(/** @type {HTMLInputElement} */ (event.target).value)}>`;
+export const search = (filter, text) => h('input', {
+  type: 'search', 'aria-label': 'Filter', placeholder: 'Filter', value: text,
+  oninput: (event) => filter(/** @type {HTMLInputElement} */ (event.target).value),
+});

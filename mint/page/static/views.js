@@ -1,9 +1,9 @@
 // What people see, but for the dialog.
 
-import { html, nothing } from './lit-html.js';
+import { h } from './dom.js';
 import { isLocal } from './api.js';
 import { everything } from './changes.js';
-import { actor, address, notice, search, title, warned, writer } from './parts.js';
+import { actor, address, isolated, notice, search, statusLine, title, warned, writer } from './parts.js';
 import { ago, inEngine, meanings, name, origins, visible, what, who } from './words.js';
 
 /**
@@ -16,89 +16,81 @@ import { ago, inEngine, meanings, name, origins, visible, what, who } from './wo
  */
 
 /** @param {State} state @param {Actions} actions */
-export const page = (state, actions) => html`
-  <header>
-    <a class="home" href=${address(state.namespace)}><img src="icon.svg" alt="" width="28" height="28">Credentials</a>
-    ${picker(state, actions)}
-    <a class="all" href="#/*" aria-current=${state.everywhere ? 'page' : nothing}>Who changed what</a>
-    ${state.user ? html`<span class="me" title=${`You are logged in as ${name(state.user)}`}><bdi>${name(state.user)}</bdi></span>` : nothing}
-  </header>
-  <main tabindex="-1">
-    ${state.problem ? refusal(state.problem, state, actions) : nothing}
-    ${content(state, actions)}
-  </main>`;
+export const page = (state, actions) => [
+  h('header', {},
+    h('a', { class: 'home', href: address(state.namespace) }, h('img', { src: 'icon.svg', alt: '', width: 28, height: 28 }), 'Credentials'),
+    picker(state, actions),
+    h('a', { class: 'all', href: '#/*', 'aria-current': state.everywhere && 'page' }, 'Who changed what'),
+    state.user && h('span', { class: 'me', title: `You are logged in as ${name(state.user)}` }, isolated(name(state.user)))),
+  h('main', { tabindex: -1 }, state.problem && refusal(state.problem, state, actions), content(state, actions)),
+];
 
 /** @param {State} state @param {Actions} actions */
 function picker({ namespace, tenants }, { open }) {
   const chosen = (/** @type {Event} */ event) => open(/** @type {HTMLInputElement} */ (event.target).value.trim());
-  return html`<label class="tenant">Tenant
-    <input .value=${namespace} @change=${chosen} list="tenants" placeholder="tenant-…" autocomplete="off" spellcheck="false" autocapitalize="none">
-    <datalist id="tenants">${tenants.map((t) => html`<option value=${t}></option>`)}</datalist>
-  </label>`;
+  return h('label', { class: 'tenant' }, 'Tenant ',
+    h('input', { value: namespace, onchange: chosen, list: 'tenants', placeholder: 'tenant-…', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'none' }),
+    h('datalist', { id: 'tenants' }, tenants.map((value) => h('option', { value }))));
 }
 
 /** @param {State} state @param {Actions} actions */
 function content(state, actions) {
-  if (!isSecureContext) return notice('This page needs HTTPS', 'It shows passwords. Ask the platform\'s administrators to serve it with TLS.');
-  if (state.everywhere) return state.changes || !state.problem ? everything(state, actions) : nothing;
-  if (!state.namespace) return notice('Which tenant?', 'Type the name of your tenant above.');
+  if (!isSecureContext) return notice('HTTPS required', 'The web UI displays passwords. Ask a platform administrator to serve it over TLS.');
+  if (state.everywhere) return state.changes || !state.problem ? everything(state, actions) : null;
+  if (!state.namespace) return notice('Select a tenant', 'Enter the name of your namespace above.');
   if (state.name) return state.credential ? one(state, state.credential, actions) : waiting(state);
   return state.list ? all(state, state.list, actions) : waiting(state);
 }
 
 /** @param {State} state */
-const waiting = (state) => (state.problem ? nothing : html`<p class="quiet" role="status">Reading…</p>`);
+const waiting = (state) => (state.problem ? null : statusLine('Loading…'));
 
 /** @param {Refusal} problem @param {State} state @param {Actions} actions */
 function refusal({ code, message }, { namespace }, { refresh }) {
-  const again = html`<button @click=${refresh}>Try again</button>`;
-  const detail = html`<small><bdi>${visible(message)}</bdi></small>`;
-  if (code === 0 && isLocal()) {
-    return notice('The command has ended', html`Run <code>kubectl credentials ui</code> again. It opens a new page.`);
-  }
+  const again = h('button', { onclick: refresh }, 'Try again');
+  const detail = h('small', {}, isolated(visible(message)));
+  const command = h('code', {}, 'kubectl credentials ui');
+  if (code === 0 && isLocal()) return notice('The command has ended', ['Run ', command, ' again. It opens a new page.']);
   if (code === 401) {
-    return isLocal()
-      ? notice('You are logged out', html`Log in to the cluster again, then run <code>kubectl credentials ui</code> again.`)
-      : notice('You are logged out', html`<a href="/">Log in</a> again. If you ran <code>kubectl credentials ui</code>, open the address that it printed.`);
+    return notice('You are logged out', isLocal()
+      ? ['Log in to the cluster, then run ', command, ' again.']
+      : [h('a', { href: '/' }, 'Log in'), ' again. If you ran ', command, ', open the URL that it printed.']);
   }
   if (code === 403 && message.includes('not enrolled')) {
-    return notice(html`<bdi>${visible(namespace)}</bdi> is not enrolled`, 'Its passwords are not managed here. Ask the platform\'s administrators to enrol it.');
+    return notice([isolated(visible(namespace)), ' is not enrolled'], 'mintlog does not manage its passwords. Ask a platform administrator to enroll it.');
   }
-  if (code === 403) return notice('You may not look here', html`Ask an admin of <bdi>${visible(namespace)}</bdi> to let you in. Or is it another tenant?`, detail);
-  if (code === 404) return notice('There is no such credential', 'It may have been deleted with its application.', html`<a href=${address(namespace)}>All credentials</a>`);
-  return notice('No answer from the cluster', 'What you see below may be old.', html`${again}${detail}`);
+  if (code === 403) return notice('Access denied', ['Check the tenant name, or ask an administrator of ', isolated(visible(namespace)), ' for access.'], detail);
+  if (code === 404) return notice('Credential not found', 'It may have been deleted with its application.', h('a', { href: address(namespace) }, 'All credentials'));
+  return notice('No response from the cluster', 'The data below may be out of date.', [again, detail]);
 }
 
 /** @param {State} state @param {Credential[]} list @param {Actions} actions */
 function all({ namespace, filter }, list, actions) {
   const found = list.filter((c) => `${c.metadata.name} ${c.spec.username} ${c.status.history?.[0]?.by ?? ''}`.toLowerCase().includes(filter.toLowerCase()));
   if (list.length === 0) {
-    return notice('No credentials yet', html`They appear when an application in <bdi>${visible(namespace)}</bdi> has users.`);
+    return notice('No credentials yet', ['They appear when an application in ', isolated(visible(namespace)), ' declares users.']);
   }
-  return html`
-    <div class="bar">
-      <h1>Credentials of <bdi>${visible(namespace)}</bdi></h1>
-      ${search(actions.filter, filter)}
-    </div>
-    ${found.length ? html`<ul class="list">${found.map(row)}</ul>` : html`<p class="quiet" role="status">Nothing matches the filter.</p>`}`;
+  return [
+    h('div', { class: 'bar' }, h('h1', {}, 'Credentials in ', isolated(visible(namespace))), search(actions.filter, filter)),
+    found.length ? h('ul', { class: 'list' }, found.map(row)) : statusLine('Nothing matches the filter.'),
+  ];
 }
 
 /** @param {Credential} c */
 function row({ metadata, spec, status }) {
   const newest = status.history?.[0];
   const byHand = writer(status.findings ?? []);
-  return html`<li><a href=${address(metadata.namespace, metadata.name)}>
-    <span class="what"><b>${metadata.name}</b><small>user <bdi>${name(spec.username)}</bdi></small></span>
-    <span class="state">${origin(status.password)}${warned(status.findings ?? [])}</span>
-    <span class="last">${byHand ?? (newest ? html`${actor(newest)}<small>${time(newest.at)}</small>` : nothing)}</span>
-  </a></li>`;
+  return h('li', {}, h('a', { href: address(metadata.namespace, metadata.name) },
+    h('span', { class: 'what' }, h('b', {}, metadata.name), h('small', {}, 'user ', isolated(name(spec.username)))),
+    h('span', { class: 'state' }, origin(status.password), warned(status.findings ?? [])),
+    h('span', { class: 'last' }, byHand ?? (newest && [actor(newest), h('small', {}, time(newest.at))]))));
 }
 
 /** @param {Credential['status']['password']} password */
-const origin = ({ origin }) => html`<span class=${origin}>${origins[origin]?.[0] ?? visible(origin)}</span>`;
+const origin = ({ origin }) => h('span', { class: origin }, origins[origin]?.[0] ?? visible(origin));
 
 /** @param {string} at */
-const time = (at) => html`<time datetime=${at} title=${new Date(at).toLocaleString()}>${ago(at)}</time>`;
+const time = (at) => h('time', { datetime: at, title: new Date(at).toLocaleString() }, ago(at));
 
 /** @param {State} state @param {Credential} c @param {Actions} actions */
 function one({ rights }, c, actions) {
@@ -108,44 +100,41 @@ function one({ rights }, c, actions) {
   const present = findings.filter((f) => !f.revision || f.revision === status.password.revision);
   const past = findings.filter((f) => !present.includes(f));
   const byHand = present.some((f) => f.type === 'OutOfBand');
-  return html`
-    <nav><a href=${address(metadata.namespace)}>All credentials</a></nav>
-    <div class="bar">
-      <div><h1>${metadata.name}</h1>
-        <p class="quiet">User <bdi>${name(spec.username)}</bdi> of ${spec.application.kind} ${spec.application.name}</p></div>
-      <div class="actions">
-        <button class="main" ?disabled=${!rights?.mint} aria-describedby="why" @click=${() => actions.change('mint')}>New password…</button>
-        <button ?disabled=${!rights?.revoke} aria-describedby="why" @click=${() => actions.change('revoke')}>Revoke…</button>
-      </div>
-    </div>
-    <p id="why" class="quiet">${rights ? refusedRights(rights, metadata.namespace) : nothing}</p>
-    ${byHand ? nothing : html`<p>${origins[status.password.origin]?.[1] ?? visible(status.password.origin)}
-      <bdi>${inEngine(status) || status.password.waiting && `It waits: ${visible(status.password.waiting)}.`}</bdi></p>`}
-    ${present.map(warning)}
-    <h2>History</h2>
-    ${history.length ? html`<ol class="history" aria-live="polite">${history.map((o) => entry(o, past.filter((f) => f.revision === o.revision)))}</ol>`
-      : html`<p class="quiet">Nothing is recorded yet.</p>`}
-    ${past.filter((f) => !history.some((o) => o.revision === f.revision)).map(warning)}`;
+  return [
+    h('nav', {}, h('a', { href: address(metadata.namespace) }, 'All credentials')),
+    h('div', { class: 'bar' },
+      h('div', {}, h('h1', {}, metadata.name),
+        h('p', { class: 'quiet' }, 'User ', isolated(name(spec.username)), ` of ${spec.application.kind} ${spec.application.name}`)),
+      h('div', { class: 'actions' },
+        h('button', { class: 'main', disabled: !rights?.mint, 'aria-describedby': 'why', onclick: () => actions.change('mint') }, 'New password…'),
+        h('button', { disabled: !rights?.revoke, 'aria-describedby': 'why', onclick: () => actions.change('revoke') }, 'Revoke…'))),
+    h('p', { id: 'why', class: 'quiet' }, rights && refusedRights(rights, metadata.namespace)),
+    byHand ? null : h('p', {}, origins[status.password.origin]?.[1] ?? visible(status.password.origin), ' ',
+      isolated(inEngine(status) || status.password.waiting && `Waiting: ${visible(status.password.waiting)}.`)),
+    h('div', { class: 'group' }, present.map(warning)), // one element, so that a new finding does not recreate the live region below
+    h('h2', {}, 'History'),
+    history.length ? h('ol', { class: 'history', 'aria-live': 'polite' }, history.map((o) => entry(o, past.filter((f) => f.revision === o.revision))))
+      : h('p', { class: 'quiet' }, 'No operations yet.'),
+    past.filter((f) => !history.some((o) => o.revision === f.revision)).map(warning),
+  ];
 }
 
 /** @param {import('./main.js').Rights} rights @param {string} namespace */
 function refusedRights({ mint, revoke }, namespace) {
-  if (mint && revoke) return nothing;
-  const verbs = mint ? 'revoke' : revoke ? 'make a new password' : 'change the password';
-  return html`You may look, and not ${verbs}. Ask an admin of <bdi>${visible(namespace)}</bdi>.`;
+  if (mint && revoke) return null;
+  const verbs = mint ? 'revoke the password' : revoke ? 'generate a new password' : 'change the password';
+  return [`You do not have permission to ${verbs}. Ask an administrator of `, isolated(visible(namespace)), '.'];
 }
 
-/** A name has up to 1,024 bytes: who wants to see all of a long one opens it. @param {unknown} shown @param {string} text */
-const whole = (shown, text) => text.length < 200 ? shown : html`<details><summary><bdi>${[...text].slice(0, 40)}…</bdi></summary>${shown}</details>`;
+/** Collapses a long name, which can have 1,024 bytes. @param {import('./dom.js').Content} shown @param {string} text */
+const whole = (shown, text) => text.length < 200 ? shown : h('details', {}, h('summary', {}, isolated(`${[...text].slice(0, 40).join('')}…`)), shown);
 
 /** @param {Operation} o @param {Finding[]} findings */
-const entry = (o, findings) => html`<li class=${o.operation.toLowerCase()}>
-  <span class="what">${what(o)}</span>${whole(actor(o), who(o).text)}${time(o.at)}${findings.map(warning)}
-</li>`;
+const entry = (o, findings) => h('li', { class: o.operation.toLowerCase() },
+  h('span', { class: 'what' }, what(o)), whole(actor(o), who(o).text), time(o.at), findings.map(warning));
 
 /** @param {Finding} f */
-const warning = (f) => html`<div class="warning" role="note">
-  <b>${title(f)}</b>
-  <span>${meanings[f.type]?.[1] ?? visible(f.message)}</span>
-  ${f.type === 'OutOfBand' || f.type === 'Conflict' ? html`<small><bdi>${visible(f.message)}</bdi></small>` : nothing}
-</div>`;
+const warning = (f) => h('div', { class: 'warning', role: 'note' },
+  h('b', {}, title(f)), ' ',
+  h('span', {}, meanings[f.type]?.[1] ?? visible(f.message)), ' ',
+  f.type === 'OutOfBand' || f.type === 'Conflict' ? h('small', {}, isolated(visible(f.message))) : null);

@@ -29,7 +29,7 @@ const word = (text) => (name(text) === text && text.includes(' ') ? `"${text}"` 
 export function who(o) {
   /** @type {Record<string, string>} */
   const words = { Platform: 'the platform', Pending: 'not known yet', Unattributed: 'nobody in the log', Expired: 'no longer known' };
-  const text = words[o.attribution] ?? (o.by ? '' : 'see the warning');
+  const text = words[o.attribution] ?? (o.by ? '' : 'see the finding');
   if (text) return { text, own: true };
   const by = /** @type {string} */ (o.by);
   return { text: o.impersonatedBy ? `${word(o.impersonatedBy)}, acting as ${word(by)}` : name(by), own: false };
@@ -38,41 +38,41 @@ export function who(o) {
 /** @param {Operation} o */
 export function what(o) {
   /** @type {Record<string, string>} */
-  const words = { Mint: 'New password', Revoke: 'Revoked', Create: 'Account made', Migrate: 'Taken over' };
-  return (words[o.operation] ?? visible(o.operation)) + (o.response === 'Unknown' ? ' (answer lost)' : '');
+  const words = { Mint: 'New password', Revoke: 'Revoked', Create: 'Account created', Migrate: 'Migrated' };
+  return (words[o.operation] ?? visible(o.operation)) + (o.response === 'Unknown' ? ' (response lost)' : '');
 }
 
 /** The state of a password in a word or two, and in a sentence. @type {Record<string, [string, string]>} */
 export const origins = {
-  NotIssued: ['never issued', 'Nobody has a password yet.'],
-  Migrated: ['in use', 'The password is the one from before mintlog.'],
-  Minted: ['in use', 'The password was shown once, to whoever asked for it.'],
-  Revoked: ['revoked', 'The password was revoked. Nobody can log in until somebody makes a new one.'],
+  NotIssued: ['never issued', 'No password has been issued yet.'],
+  Migrated: ['in use', 'The password predates mintlog and was migrated.'],
+  Minted: ['in use', 'The password was shown once, to the user who requested it.'],
+  Revoked: ['revoked', 'The password was revoked. Once the database has applied that, logins fail until a new one is generated.'],
 };
 
 /** @type {Record<string, string>} */
 const engines = {
-  Applied: 'The application has it',
-  Pending: 'The application does not have it yet',
-  Failed: 'The application did not take it',
+  Applied: 'Applied by the database',
+  Pending: 'Not yet applied by the database',
+  Failed: 'The database failed to apply it',
 };
 
 /** Whether the application has the password, where there is one and that is known. @param {Credential['status']} status */
 export const inEngine = ({ password, engine }) => password.origin === 'NotIssued' || !engine || engine.state === 'Unknown' ? ''
-  : (engines[engine.state] ?? `In the application: ${name(engine.state)}`) + (engine.message ? `: ${visible(engine.message)}.` : '.');
+  : (engines[engine.state] ?? `Database state: ${name(engine.state)}`) + (engine.message ? `: ${visible(engine.message)}.` : '.');
 
 /** What a warning is called, and in a sentence what it means and what to do. @type {Record<string, [string, string]>} */
 export const meanings = {
-  Unattributed: ['Unexplained', 'The password was changed, and the audit log does not say by whom. If you do not know of it, treat it as an intrusion: make a new password, and tell the platform\'s administrators.'],
-  Mismatch: ['The names differ', 'The audit log has this change under another name than the one that was let in. Nobody is named. Tell the platform\'s administrators.'],
-  Conflict: ['Two names for one change', 'Two requests may have been this change, and only one of them was. Ask those who are named. Tell the platform\'s administrators.'],
-  Skewed: ['The times differ', 'The change and the audit log have different times. Server clocks may be wrong. Tell the platform\'s administrators.'],
-  Uncommitted: ['A change is missing', 'The audit log reports a change that is not recorded here. Somebody may hold a password that does not work: make a new one if in doubt.'],
-  OutOfBand: ['Written by hand', 'The present password was not made by mintlog. Somebody wrote it by hand. Make a new one to end that.'],
-  Restored: ['From a backup', 'The account was put back as from a backup. An old password may work again: make a new one if in doubt.'],
-  BrokenLedger: ['Damaged record', 'Somebody damaged the record of this account. Make a new password, or revoke, to repair it.'],
-  NotServed: ['Not set up right', 'You cannot make a new password until the platform\'s administrators mend that. You can revoke.'],
-  Gap: ['A gap in the log', 'Part of the audit log is missing there. That may be why a name is missing. The platform\'s administrators can fill it in.'],
+  Unattributed: ['Unattributed change', 'The password was changed, but the audit log has no matching request. If you did not expect this, generate a new password and notify a platform administrator.'],
+  Mismatch: ['User mismatch', 'The audit log names a different user than the one mintlog authorized, so the change is not attributed. Notify a platform administrator.'],
+  Conflict: ['Conflicting requests', 'Two requests match this change, and only one of them took effect. Ask the users named, and notify a platform administrator.'],
+  Skewed: ['Clock skew', 'The change and its audit event have different times. Server clocks may be out of sync. Notify a platform administrator.'],
+  Uncommitted: ['Missing change', 'The audit log reports a change that this account does not record. Someone may hold a password that does not work. If in doubt, generate a new one.'],
+  OutOfBand: ['Written directly', 'The current password was written to the Secret, bypassing mintlog. Generate a new one to replace it.'],
+  Restored: ['Restored from backup', 'The account appears to have been restored from a backup, so an old password may work again. If in doubt, generate a new one.'],
+  BrokenLedger: ['Damaged ledger', 'The ledger of this account is unreadable. Generate a new password or revoke the current one to repair it.'],
+  NotServed: ['Invalid configuration', 'You cannot generate a password until a platform administrator fixes the application\'s definition. You can still revoke.'],
+  Gap: ['Audit log gap', 'Part of the audit log is missing, which may be why a change is unattributed. A platform administrator can replay it from another copy.'],
 };
 
 const relative = new Intl.RelativeTimeFormat('en', { numeric: 'auto' });
