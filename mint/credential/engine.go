@@ -24,8 +24,11 @@ const enginePatience = 2 * time.Second
 func (s *Storage) engine(ctx context.Context, secret *corev1.Secret, newest ledger.Entry, c *v1alpha1.Credential, status *definition.Status) *v1alpha1.EngineStatus {
 	e := &v1alpha1.EngineStatus{State: v1alpha1.EngineUnknown, Revision: newest.Revision}
 	if newest.Revision == 0 || slices.ContainsFunc(c.Status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) }) {
-		e.Message = "the stored password is not one that mintlog knows of"
+		e.Message = "the stored password was not written by mintlog"
 		return e
+	}
+	if legacySecret := secret.Annotations[accountsecret.ChartAnnotation]; legacySecret != "" && newest.Operation == ledger.Revoke {
+		c.Status.Password.Waiting = revokedButWorks(legacySecret)
 	}
 	if status != nil {
 		e.State, e.Message = s.ask(ctx, secret, newest, status)
@@ -36,7 +39,7 @@ func (s *Storage) engine(ctx context.Context, secret *corev1.Secret, newest ledg
 	case c.Status.Password.Waiting != "" && e.State != v1alpha1.EngineFailed:
 		e.State, e.Message = v1alpha1.EnginePending, c.Status.Password.Waiting
 	case status == nil:
-		e.Message = "this kind of application does not say which password it has: try to log in"
+		e.Message = "this application kind does not report which password is active: try to log in"
 	}
 	return e
 }
@@ -47,7 +50,7 @@ func (s *Storage) ask(ctx context.Context, secret *corev1.Secret, newest ledger.
 	name := status.ObjectName(release, account)
 	object, err := s.cluster.EngineObject(ctx, secret.Namespace, status, name)
 	if err != nil {
-		return v1alpha1.EngineUnknown, "mintlog cannot ask the application's engine: its platform's operators can let it (the chart's value engines)"
+		return v1alpha1.EngineUnknown, "mintlog cannot read the engine's status: a platform administrator can allow it with the chart value engines"
 	}
 	what := fmt.Sprintf("%s %s", status.Resource().GroupResource(), name)
 	if object == nil {
@@ -61,11 +64,11 @@ func (s *Storage) ask(ctx context.Context, secret *corev1.Secret, newest ledger.
 	}
 	switch state = status.State(object, password); state {
 	case v1alpha1.EnginePending:
-		message = "the engine's operator has not come by yet"
+		message = "the engine's operator has not applied the password yet"
 	case v1alpha1.EngineFailed:
-		message = "the engine's operator could not apply it; the platform's operators see why in " + what
+		message = "the engine's operator could not apply the password; a platform administrator can find the reason in " + what
 	case v1alpha1.EngineUnknown:
-		message = "the engine's operator does not say which password it applied: try to log in"
+		message = "the engine's operator does not report which password it applied: try to log in"
 	}
 	return state, message
 }

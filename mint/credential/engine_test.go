@@ -74,7 +74,7 @@ func TestACredentialSaysWhetherItsEngineHasThePasswordAndAsksNobodyForIt(t *test
 	mints.engineIs(t, s, v1alpha1.EngineApplied, "")
 	_, err := mints.mint(t, s)
 	require.NoError(t, err)
-	mints.engineIs(t, s, v1alpha1.EnginePending, "has not come by yet")
+	mints.engineIs(t, s, v1alpha1.EnginePending, "has not applied the password yet")
 	applied := s.version(t)
 	s.report(t, applied)
 	mints.engineIs(t, s, v1alpha1.EngineApplied, "")
@@ -103,14 +103,14 @@ func TestACredentialSaysWhetherItsEngineHasThePasswordAndAsksNobodyForIt(t *test
 		secret, err := s.cluster.AccountSecret(t.Context(), s.namespace, s.secret)
 		return err == nil && secret.ResourceVersion == s.version(t)
 	}, "it is in the cache")
-	mints.engineIs(t, s, v1alpha1.EnginePending, "has not come by yet")
+	mints.engineIs(t, s, v1alpha1.EnginePending, "has not applied the password yet")
 	s.report(t, s.version(t))
 	mints.engineIs(t, s, v1alpha1.EngineApplied, "")
 }
 
 func TestAnEngineThatCannotBeAskedIsUnknown(t *testing.T) {
 	s := under(t, "mariadb")
-	s.serve(t, nil).engineIs(t, s, v1alpha1.EngineUnknown, "cannot ask the application's engine") // nothing serves its objects
+	s.serve(t, nil).engineIs(t, s, v1alpha1.EngineUnknown, "cannot read the engine's status") // nothing serves its objects
 }
 
 func TestAPasswordThatMintlogDoesNotKnowOfIsNotSaidToBeApplied(t *testing.T) {
@@ -121,5 +121,5 @@ func TestAPasswordThatMintlogDoesNotKnowOfIsNotSaidToBeApplied(t *testing.T) {
 	live, err := s.admin.CoreV1().Secrets(s.namespace).Update(t.Context(), live, metav1.UpdateOptions{})
 	require.NoError(t, err)
 	s.report(t, live.ResourceVersion)
-	s.serve(t, nil).engineIs(t, s, v1alpha1.EngineUnknown, "not one that mintlog knows of")
+	s.serve(t, nil).engineIs(t, s, v1alpha1.EngineUnknown, "not written by mintlog")
 }
