@@ -64,6 +64,13 @@ type ResponseStatus struct {
 	Status  string `json:"status,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message,omitempty"`
+
+	Details StatusDetails `json:"details,omitzero"`
+}
+
+// StatusDetails identifies the object of a delete request. It is not part of an event's identity.
+type StatusDetails struct {
+	UID string `json:"uid,omitempty"`
 }
 
 // An Event has the JSON shape of audit.k8s.io/v1 Event, less what nothing here reads.
@@ -120,6 +127,12 @@ func (e *Event) IsWrite() bool {
 		return strings.HasSuffix(o.Name, AccountSecretSuffix) && len(o.Name) > len(AccountSecretSuffix)
 	}
 	return false
+}
+
+// IsCollectionDelete reports whether the event is a deletecollection of Secrets. Such an event names no Secret.
+func (e *Event) IsCollectionDelete() bool {
+	o := e.object()
+	return e.Verb == "deletecollection" && o.APIGroup == "" && o.Resource == "secrets" && o.Namespace != ""
 }
 
 // IsKMS reports whether the event changes a KMSSecret, or writes a Secret from a KMS, by the writer's own account.
@@ -188,7 +201,8 @@ func (e *Event) Outcome() Outcome {
 	if e.Stage == RequestReceived {
 		return Received
 	}
-	if e.Annotations[DecisionAnnotation] != "allow" {
+	// A log shipper may drop the decision, but only an authorized request gets a 2xx.
+	if decision := e.Decision(); decision != "allow" && (decision != "" || !e.reportsSuccess()) {
 		return Refused
 	}
 	if e.Stage != ResponseComplete || e.ResponseStatus == nil {
@@ -198,10 +212,15 @@ func (e *Event) Outcome() Outcome {
 	switch {
 	case code >= 400 && code < 500, e.IsWrite() && e.ResponseStatus.Reason == internalError:
 		return Refused
-	case code >= 200 && code < 300 && e.ResponseStatus.Message != ClosedEarly:
+	case e.reportsSuccess():
 		return Succeeded
 	}
 	return Indeterminate
+}
+
+func (e *Event) reportsSuccess() bool {
+	s := e.ResponseStatus
+	return e.Stage == ResponseComplete && s != nil && s.Code >= 200 && s.Code < 300 && s.Message != ClosedEarly
 }
 
 // internalError is the reason of a 500 when an admission webhook failed and nothing was stored. Of a write of a Secret it
@@ -210,8 +229,11 @@ const internalError = "InternalError"
 
 const dryRun = "dryRun"
 
-// DryRun reports whether the URI asks for a dry run. A query that does not parse keeps the parts that do.
-func (e *Event) DryRun() bool {
+// DryRun reports whether the request was a dry run, according to its URI or to the admission policy.
+func (e *Event) DryRun() bool { return e.Annotations[DryRunAnnotation] != "" || e.DryRunInURI() }
+
+// DryRunInURI reports whether the URI asks for a dry run. A query that does not parse keeps the parts that do.
+func (e *Event) DryRunInURI() bool {
 	_, query, _ := strings.Cut(e.RequestURI, "?")
 	if !strings.Contains(query, dryRun) && !strings.Contains(query, "%") {
 		return false // most events: no key of the query can be that
@@ -239,7 +261,7 @@ func (e *Event) Identity() string {
 	for _, part := range []string{
 		e.AuditID, string(e.Stage), e.Verb, e.User.Username, impersonated,
 		o.APIGroup, o.Resource, o.Subresource, o.Namespace, o.Name, o.UID,
-		strconv.Itoa(code), strconv.FormatBool(early), e.Annotations[DecisionAnnotation], strconv.FormatBool(e.DryRun()),
+		strconv.Itoa(code), strconv.FormatBool(early), e.Annotations[DecisionAnnotation], strconv.FormatBool(e.DryRunInURI()),
 		canonicalTime(e.RequestReceivedTimestamp), canonicalTime(e.StageTimestamp),
 	} {
 		canonical = strconv.AppendInt(canonical, int64(len(part)), 10)

@@ -1,0 +1,91 @@
+package attribution
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/ledger"
+)
+
+// An Account is the current state of an account. It shows what the audit log cannot: that a deletion did not happen,
+// or that a restore undid an operation.
+type Account struct {
+	UID        string
+	Created    time.Time   // in whole seconds
+	Operations []Operation // the history, newest first
+}
+
+// An Operation is one entry of an account's history.
+type Operation struct {
+	Operation          ledger.Operation
+	At                 time.Time
+	By, ImpersonatedBy string // empty if unattributed
+	ResponseUnknown    bool
+	Skewed             bool // At does not agree with the audit log
+}
+
+// MayBeDryRun reports whether the change is a user's deletion that the admission policy did not annotate. The audit
+// log alone records such a dry run like a real deletion.
+func (c *Change) MayBeDryRun() bool {
+	return c.Class.Action == ActionDelete && c.Class.Origin == OriginUser && c.Effect == EffectDone &&
+		c.Event.Annotations[event.PasswordWrittenAnnotation] == ""
+}
+
+func (c *Change) dependsOnAccount() bool {
+	_, ours := c.Event.Operation()
+	return c.Effect != EffectRefused && c.Effect != EffectDryRun && (ours || c.What() == "Delete")
+}
+
+// correct revises the effect of a request or a deletion.
+func (a *Account) correct(c *Change, logsCommits bool) {
+	if !c.Class.IsRequest() {
+		a.correctDeletion(c)
+		return
+	}
+	var found, attributed, unattributed bool
+	for _, o := range a.Operations {
+		if Action(o.Operation) != c.Class.Action || !o.Skewed && !CouldCommitAt(&c.Event, o.At) {
+			continue
+		}
+		same := o.By == c.Event.EffectiveUser()
+		found = found || same || o.By == ""
+		unattributed = unattributed || o.By == ""
+		attributed = attributed || same && o.ResponseUnknown && o.ImpersonatedBy == Impersonator(&c.Event)
+	}
+	switch {
+	case c.Effect == EffectDone:
+		if !found && a.shouldList(c) {
+			c.Effect = EffectUndone
+		}
+	case attributed && (c.Commit != nil || c.uncertainCommit || !logsCommits):
+		c.Effect = EffectDone
+	case unattributed:
+		c.Effect = EffectUnknown
+	}
+}
+
+// shouldList reports whether the history would list a completed request. A restore removes the newest operations and
+// keeps older ones, which a recreated account does not have. An unsigned request without a commit may never have been
+// done, and a request known only from its reception may have run as another user.
+func (a *Account) shouldList(c *Change) bool {
+	if c.Signature == Unsigned && c.Commit == nil || c.Class.Outcome == Received {
+		return false
+	}
+	return slices.ContainsFunc(a.Operations, func(o Operation) bool {
+		return Follows(&c.Event, o.At) || o.Operation.ByPlatform() && c.AccountUID() == a.UID
+	})
+}
+
+func (a *Account) correctDeletion(c *Change) {
+	survived := c.AccountUID() == a.UID || c.AccountUID() == "" && Follows(&c.Event, a.Created.Add(time.Second))
+	switch {
+	case !survived:
+	case c.Class.Kind() == KindBulkDelete:
+		c.Effect = EffectMissed
+	case c.MayBeDryRun():
+		c.Effect = EffectDryRun
+	case c.Effect == EffectDone:
+		c.Effect = EffectUndone
+	}
+}

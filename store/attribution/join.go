@@ -1,0 +1,229 @@
+package attribution
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// JoinOptions say how complete the log is, and what else is known about the accounts.
+type JoinOptions struct {
+	// Now is the time up to which the log has been read.
+	Now time.Time
+	// Deadline is how long events may take to arrive. Zero means DefaultDeadline.
+	Deadline time.Duration
+	Gaps     []gap.Gap
+	// Wanted selects the changes to report. Nil selects all.
+	Wanted func(*event.Event) bool
+	// Account returns the current state of an event's account, or nil if it is unknown or gone. It may be nil.
+	Account func(*event.Event) *Account
+}
+
+// A Joiner turns records into changes: it merges the events of each request and pairs requests with their commits.
+// Records must be added newest first, and cover CommitAfter beyond both ends of the range of interest.
+type Joiner struct {
+	options JoinOptions
+	handle  func(*Change) error
+	waiting []*Change // newest first
+	related map[requestKey][]*Change
+
+	logsCommits bool            // the log is seen to include mintlog's Secret writes
+	alive       map[string]bool // UIDs of Secrets that newer changes wrote
+}
+
+// NewJoiner returns a Joiner that calls handle with each change, newest first.
+func NewJoiner(o JoinOptions, handle func(*Change) error) *Joiner {
+	o.Deadline = cmp.Or(o.Deadline, DefaultDeadline)
+	return &Joiner{options: o, handle: handle, related: map[requestKey][]*Change{}, alive: map[string]bool{}}
+}
+
+// Add takes the next record. Duplicates are harmless. It returns the handler's error.
+func (j *Joiner) Add(r Record) error {
+	for len(j.waiting) > 0 && r.Event.RequestReceivedTimestamp.Before(j.waiting[0].Event.RequestReceivedTimestamp.Add(-CommitAfter)) {
+		if err := j.emit(); err != nil {
+			return err
+		}
+	}
+	if r.Class.Action == "" || !r.Class.IsRequest() && r.Event.Stage == event.RequestReceived {
+		return nil
+	}
+	key := keyOf(&r.Event)
+	c := NewChange(r)
+	j.logsCommits = j.logsCommits || c.isCommit()
+	j.waiting, j.related[key] = append(j.waiting, c), append(j.related[key], c)
+	c.merge(j.related[key])
+	return nil
+}
+
+// Flush reports the remaining changes.
+func (j *Joiner) Flush() error {
+	for len(j.waiting) > 0 {
+		if err := j.emit(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// merge compares c, the last of related, with the other records of its request, and marks those that add nothing.
+func (c *Change) merge(related []*Change) {
+	limit := c.Event.RequestReceivedTimestamp.Add(time.Second)
+	for i := len(related) - 2; i >= 0 && related[i].Event.RequestReceivedTimestamp.Before(limit); i-- {
+		known := related[i]
+		if known.claimed || !sameRequest(&known.Event, &c.Event) {
+			continue
+		}
+		if known.absorb(c) {
+			return
+		}
+		c.absorb(known)
+	}
+}
+
+// absorb reports whether c makes another record of the same request redundant, and marks it if so. Records that
+// contradict each other both stay, unless only one is signed.
+func (c *Change) absorb(other *Change) bool {
+	trusted := c.Signature == Signed && other.Signature != Signed
+	doubted := c.Signature != Signed && other.Signature == Signed
+	final, otherFinal := c.Event.Stage != event.RequestReceived, other.Event.Stage != event.RequestReceived
+	switch {
+	case Contradicts(&c.Event, &other.Event):
+		other.claimed = trusted
+		c.Contradicted = c.Contradicted || trusted
+	case c.Event.User.Username != other.Event.User.Username:
+	case final != otherFinal:
+		other.claimed = final && (!doubted || c.Event.Eligible()) // an unsigned refusal must not hide a signed request
+	default:
+		other.claimed = !doubted
+	}
+	c.Contradicted = c.Contradicted || other.claimed && other.Contradicted
+	return other.claimed
+}
+
+// emit reports the newest waiting change.
+func (j *Joiner) emit() error {
+	c := j.waiting[0]
+	key := keyOf(&c.Event)
+	c.pair(j.related[key])
+	j.waiting = j.waiting[1:]
+	if j.related[key] = j.related[key][1:]; len(j.related[key]) == 0 {
+		delete(j.related, key)
+	}
+	if c.claimed {
+		return nil
+	}
+	survived := j.alive[c.AccountUID()]
+	if uid := c.AccountUID(); uid != "" && c.Class.Outcome == Succeeded && c.Signature != Unsigned {
+		j.alive[uid] = true
+	}
+	if c.isNoise() || j.options.Wanted != nil && !j.options.Wanted(&c.Event) {
+		return nil
+	}
+	j.conclude(c)
+	if survived && c.MayBeDryRun() {
+		c.Effect = EffectDryRun
+	}
+	if j.options.Account != nil && c.dependsOnAccount() {
+		if account := j.options.Account(&c.Event); account != nil {
+			account.correct(c, j.logsCommits)
+		}
+	}
+	return j.handle(c)
+}
+
+// isNoise reports whether the change is routine work of the platform that affected no password.
+func (c *Change) isNoise() bool {
+	kind := c.Class.Kind()
+	return kind == KindHousekeeping || (c.ByPlatform() || kind == KindCommit) && c.Class.Outcome != Succeeded
+}
+
+// conclude decides the effect of a request whose response proves nothing. Until the deadline, a commit may still turn
+// out to belong to another request with the same audit ID.
+func (j *Joiner) conclude(c *Change) {
+	at := c.Event.RequestReceivedTimestamp
+	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
+	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
+	if _, ours := c.Event.Operation(); !ours || c.Effect != EffectUnknown || c.Pending {
+		return
+	}
+	switch {
+	case c.Commit != nil:
+		c.Effect = EffectDone
+	case !c.InGap && !c.uncertainCommit:
+		c.Effect = EffectFailed
+	}
+}
+
+// pair joins c with its commit or its request, among the changes that share its key.
+func (c *Change) pair(related []*Change) {
+	for _, commit := range related {
+		if c.claimed || !commit.isCommit() {
+			continue
+		}
+		request := commit.requester(related)
+		if request == nil || request != c && commit != c {
+			continue
+		}
+		if commit.Class.Outcome != Succeeded {
+			request.uncertainCommit = true
+			continue
+		}
+		request.Commit, commit.claimed = &commit.Event, true
+		request.Contradicted = request.Contradicted || commit.Contradicted
+		if commit.Signature == Unsigned && request.Class.Outcome != Succeeded {
+			request.Signature = Unsigned // its effect rests on the commit
+		}
+		return
+	}
+}
+
+// isCommit reports whether c is an unclaimed write by mintlog that stored a password or may have.
+func (c *Change) isCommit() bool {
+	if c.claimed || c.Class.Origin != OriginMintlog || c.Class.Outcome != Succeeded && c.Class.Outcome != Indeterminate {
+		return false
+	}
+	kind := c.Class.Kind()
+	return kind == KindCommit || kind == KindCreate
+}
+
+// requester returns the request that a commit belongs to, or nil. An audit ID is committed only once, so among several
+// it prefers a signed request, then a successful one, then the nearest before the commit, then the nearest after it.
+func (c *Change) requester(related []*Change) (best *Change) {
+	at := c.Event.RequestReceivedTimestamp
+	for _, r := range related {
+		if _, ours := r.Event.Operation(); !ours || r.claimed || r.Commit != nil || !r.Event.Eligible() {
+			continue
+		}
+		if delay := at.Sub(r.Event.RequestReceivedTimestamp); delay > CommitAfter || delay < -CommitBefore {
+			continue
+		}
+		if c.Signature == Unsigned && r.Signature == Signed && hasSignedCommit(related) {
+			continue
+		}
+		if best == nil || r.rank() > best.rank() || r.rank() == best.rank() && best.Event.RequestReceivedTimestamp.After(at) {
+			best = r
+		}
+	}
+	return best
+}
+
+func hasSignedCommit(related []*Change) bool {
+	for _, c := range related {
+		if c.Signature == Signed && c.isCommit() {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Change) rank() (rank int) {
+	if c.Signature == Signed {
+		rank += 2
+	}
+	if c.Class.Outcome == Succeeded {
+		rank++
+	}
+	return rank
+}
