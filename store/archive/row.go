@@ -15,6 +15,7 @@ import (
 
 	jsonv2 "github.com/go-json-experiment/json"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -64,7 +65,13 @@ const (
 
 // encode makes the row of an event of a cluster, and its line, shrunk where it would be too long.
 func encode(cluster string, e *event.Event) (row, []byte, error) {
+	return encodeClassified(cluster, attribution.Identities{}, e)
+}
+
+// encodeClassified is encode for an archiver that may know which users are mintlog.
+func encodeClassified(cluster string, own attribution.Identities, e *event.Event) (row, []byte, error) {
 	r := toRow(cluster, e)
+	r.classify(e, own)
 	line := marshal(r)
 	if len(line) > maxLine {
 		r.shrink(e)
@@ -74,6 +81,19 @@ func encode(cluster string, e *event.Event) (row, []byte, error) {
 		return nil, nil, errTooLong
 	}
 	return r, line, nil
+}
+
+// classify adds the event's classification. If mintlog's identities are not known, it leaves out the fields that depend
+// on them: a guess would be signed and could never be corrected.
+func (r row) classify(e *event.Event, own attribution.Identities) {
+	class := attribution.Classify(e, own)
+	if class.Action == "" {
+		return
+	}
+	r[attribution.FieldAction], r[attribution.FieldOutcome] = string(class.Action), string(class.Outcome)
+	if own.Known() {
+		r[attribution.FieldOrigin], r[attribution.FieldKind] = string(class.Origin), string(class.Kind())
+	}
 }
 
 // marshal is a line of JSON.
@@ -94,6 +114,7 @@ func texts(e *event.Event, object *event.ObjectRef, answer *event.ResponseStatus
 		fieldGroup: &object.APIGroup, "objectRef.apiVersion": &object.APIVersion, "objectRef.uid": &object.UID, fieldResource: &object.Resource,
 		fieldSubresource: &object.Subresource, fieldNamespace: &object.Namespace, fieldName: &object.Name,
 		"responseStatus.status": &answer.Status, "responseStatus.reason": &answer.Reason, "responseStatus.message": &answer.Message,
+		"responseStatus.details.uid": &answer.Details.UID,
 	}
 }
 
@@ -183,7 +204,7 @@ func someKeys[V any](m map[string]V, prefix string) []string {
 
 func kubernetesKey(key string) bool {
 	domain, _, _ := strings.Cut(key, "/")
-	return strings.HasSuffix(domain, ".k8s.io") || strings.HasSuffix(domain, ".kubernetes.io")
+	return event.KeepsAnnotation(key) || strings.HasSuffix(domain, ".k8s.io") || strings.HasSuffix(domain, ".kubernetes.io")
 }
 
 // joinList is a list as VictoriaLogs stores one, as JSON.
@@ -294,7 +315,7 @@ func (r row) shrink(e *event.Event) {
 			r[name] = cut(value)
 		}
 	}
-	if r[fieldMessage], _, _ = strings.Cut(r[fieldMessage], "?"); e.DryRun() {
+	if r[fieldMessage], _, _ = strings.Cut(r[fieldMessage], "?"); e.DryRunInURI() {
 		r[fieldMessage] += "?dryRun"
 	}
 	if len(e.SourceIPs) > 0 {
