@@ -22,7 +22,8 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
-// fold keeps the evidence, then writes the history, if it is another than stands there.
+// fold keeps the evidence, then writes the history, if it is another than stands there. Without messages it
+// recomputes the history from the stored evidence.
 func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messages []*stream.Message) error {
 	var fresh []event.Event
 	for _, m := range messages {
@@ -30,7 +31,7 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 			fresh = append(fresh, m.Event)
 		}
 	}
-	if len(fresh) == 0 {
+	if len(fresh) == 0 && len(messages) > 0 {
 		return nil
 	}
 	begun, err := l.receptions(ctx, fresh)
@@ -49,7 +50,7 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 	l.metrics.folds.Inc()
 	annotation, dropped := fit(Fold(a, events, l.own), secret.Annotations)
 	if dropped > 0 {
-		l.log.Warn("a history does not fit beside the Secret's other annotations and is cut short",
+		l.log.Warn("history truncated to fit the Secret's annotation size limit",
 			"namespace", a.Namespace, "credential", a.Credential, "dropped", dropped)
 	}
 	if annotation == secret.Annotations[history.Annotation] {
@@ -63,6 +64,8 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 	for _, m := range messages {
 		if isSuccess(m.Event) { // the others are left to wait
 			l.metrics.lag.Observe(now.Sub(m.Event.StageTimestamp).Seconds())
+		} else if !m.Event.IsWrite() {
+			l.metrics.unansweredLag.Observe(now.Sub(m.Event.StageTimestamp).Seconds())
 		}
 	}
 	return nil
@@ -133,7 +136,7 @@ func (l *Loop) notKept(err error) {
 	defer l.mutex.Unlock()
 	if now := l.clock.Now(); l.fullLogged.IsZero() || now.Sub(l.fullLogged) >= fullInterval {
 		l.fullLogged = now
-		l.log.Error("the evidence bucket is full: histories are written, and not checked against later events; give it more room, then replay the archive", "error", err)
+		l.log.Error("the evidence bucket is full: histories are written but not checked against later events; raise --evidence-max-bytes, then run mintlog replay", "error", err)
 	}
 }
 
@@ -171,9 +174,9 @@ func (l *Loop) write(ctx context.Context, secret *corev1.Secret, annotation stri
 var (
 	errRead     = errors.New("read the account Secret")
 	errWrite    = errors.New("write the history")
-	errChanged  = errors.New("the account Secret changes under the history")
-	errRefused  = errors.New("the API server refuses the history")
-	errEvidence = errors.New("keep evidence")
+	errChanged  = errors.New("the account Secret was modified concurrently")
+	errRefused  = errors.New("the API server rejected the history")
+	errEvidence = errors.New("store evidence")
 )
 
 func reason(err error) string {
@@ -198,11 +201,11 @@ func safe(doing, err error) error {
 	var transport *url.Error
 	switch {
 	case errors.As(err, &status):
-		return fmt.Errorf("%w: the API server answered %d %s", doing, status.Status().Code, status.Status().Reason)
+		return fmt.Errorf("%w: the API server returned %d %s", doing, status.Status().Code, status.Status().Reason)
 	case errors.As(err, &transport), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: %w", doing, err)
 	default:
-		return fmt.Errorf("%w: the API server's answer is not readable (%T)", doing, err)
+		return fmt.Errorf("%w: the API server's response is not readable (%T)", doing, err)
 	}
 }
 

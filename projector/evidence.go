@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -42,7 +43,8 @@ func (a Account) readable(events []event.Event) []event.Event {
 		blurred := e
 		blurred.RequestReceivedTimestamp = e.RequestReceivedTimestamp.Truncate(time.Second)
 		identity := blurred.Identity()
-		if known, ok := distinct[identity]; !ok || e.RequestReceivedTimestamp.After(known.RequestReceivedTimestamp) {
+		known, ok := distinct[identity]
+		if !ok || cmp.Or(e.RequestReceivedTimestamp.Compare(known.RequestReceivedTimestamp), len(e.Annotations)-len(known.Annotations)) > 0 {
 			distinct[identity] = e
 		}
 	}
@@ -90,8 +92,13 @@ func reduce(e event.Event) event.Event {
 			APIGroup: o.APIGroup, Resource: o.Resource, Subresource: o.Subresource, Namespace: o.Namespace, Name: o.Name, UID: o.UID,
 		}
 	}
-	if decision := e.Annotations[event.DecisionAnnotation]; decision != "" {
-		reduced.Annotations = map[string]string{event.DecisionAnnotation: decision}
+	if e.Stage != event.RequestReceived { // it is eligible, so it was allowed even if a log shipper dropped the decision
+		reduced.Annotations = map[string]string{event.DecisionAnnotation: "allow"}
+		for _, key := range []string{event.PasswordUnchangedAnnotation, event.PasswordWrittenAnnotation, event.MigrationAnnotation} {
+			if e.Annotations[key] != "" {
+				reduced.Annotations[key] = "true"
+			}
+		}
 	}
 	if s := e.ResponseStatus; s != nil && s.Code != 0 {
 		reduced.ResponseStatus = &event.ResponseStatus{Code: s.Code}
@@ -181,7 +188,7 @@ func (a Account) uncommitted(events []event.Event) []event.Event {
 	return newest(maxUncommitted, events, func(e event.Event) bool {
 		_, isRequest := e.Operation()
 		return isRequest && e.Outcome() == event.Succeeded && !a.Ledger.HasAuditID(e.AuditID) &&
-			e.RequestReceivedTimestamp.After(a.Ledger.Oldest().At.Add(ledger.ClockSkew))
+			attribution.Follows(&e, a.Ledger.Oldest().At)
 	})
 }
 
@@ -191,7 +198,7 @@ func (a Account) commits(entry ledger.Entry, events []event.Event, own []string)
 	is := func(here bool) func(event.Event) bool {
 		return func(e event.Event) bool {
 			return e.AuditID == entry.AuditID && isOwn(e, own) && isCommit(e) && (e.ObjectRef.UID == a.UID) == here &&
-				e.RequestReceivedTimestamp.Sub(entry.At).Abs() <= ledger.WriteBudget+ledger.ClockSkew
+				attribution.CouldStore(&e, entry.At)
 		}
 	}
 	if here := newest(1, events, is(true)); len(here) > 0 {
@@ -200,12 +207,13 @@ func (a Account) commits(entry ledger.Entry, events []event.Event, own []string)
 	return newest(1, events, is(false))
 }
 
-// outOfBand are writes by others that ended after the newest entry: the newest of each writer.
+// outOfBand are writes by others that may have changed the password after the newest entry: the newest of each writer.
 func (a Account) outOfBand(events []event.Event, own []string) []event.Event {
 	seen := make(map[string]bool)
 	writes := newest(len(events), events, func(e event.Event) bool {
-		return e.IsWrite() && e.Verb != "delete" && !isOwn(e, own) && (e.ObjectRef.UID == "" || e.ObjectRef.UID == a.UID) &&
-			e.StageTimestamp.After(a.Ledger.Newest().At.Add(-ledger.ClockSkew))
+		kind := attribution.Classify(&e, attribution.Components(own)).Kind()
+		return kind == attribution.KindForeignWrite && (e.ObjectRef.UID == "" || e.ObjectRef.UID == a.UID) &&
+			attribution.CouldFollow(&e, a.Ledger.Newest().At)
 	})
 	writes = slices.DeleteFunc(writes, func(e event.Event) bool {
 		again := seen[actor(e)]
@@ -229,12 +237,14 @@ func newest(limit int, events []event.Event, chosen func(event.Event) bool) []ev
 
 // isOwn reports whether one of our own parts made the request, and nobody in its name.
 func isOwn(e event.Event, own []string) bool {
-	return e.ImpersonatedUser == nil && slices.Contains(own, e.User.Username)
+	return attribution.Components(own).OriginOf(&e) == attribution.OriginMintlog
 }
 
 // isCommit reports whether a write by our own parts can be that of an operation and tell its Secret from another: the
 // mint server updates; a create does not know the UID yet, and the projector patches.
-func isCommit(e event.Event) bool { return e.IsWrite() && e.Verb == "update" && e.ObjectRef.UID != "" }
+func isCommit(e event.Event) bool {
+	return attribution.ActionOf(&e) == attribution.ActionUpdate && e.ObjectRef.UID != ""
+}
 
 // key is that of the account's evidence. The ledger alone does not tell an account from its copy in another namespace.
 func (a Account) key() string {

@@ -20,7 +20,7 @@ func room(annotations map[string]string) int {
 }
 
 func fitInto(h history.History, room int) (annotation string, dropped int) {
-	for ; len(h.Entries)+len(h.Findings)+len(h.Writers) > 0; dropped++ {
+	for ; len(h.Entries)+len(h.Findings)+len(h.Writers)+len(h.Candidates) > 0; dropped++ {
 		if annotation = h.Encode(); len(annotation) <= room {
 			return annotation, dropped
 		}
@@ -29,6 +29,8 @@ func fitInto(h history.History, room int) (annotation string, dropped int) {
 			h.Entries = h.Entries[:len(h.Entries)-1]
 		case len(h.Findings) > 0:
 			h.Findings = h.Findings[:len(h.Findings)-1]
+		case len(h.Candidates) > 0:
+			h.Candidates = nil // all at once: a shortened list would blame whoever is left
 		default:
 			h.Writers = h.Writers[:len(h.Writers)-1]
 		}

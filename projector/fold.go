@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
@@ -48,12 +49,16 @@ func Fold(account Account, events []event.Event, own []string) history.History {
 		folded.Findings = append(folded.Findings, history.Finding{
 			Type: history.FindingUncommitted,
 			Message: fmt.Sprintf("The audit log reports that a %s received at %s succeeded, and the ledger does not have it. "+
-				"The Secret was restored to an earlier state, or something else than the mint server answered.",
+				history.UncommittedAdvice,
 				operation, e.RequestReceivedTimestamp.Format(time.RFC3339Nano)),
 		})
 	}
 	if !account.StoredMatches {
-		folded.Writers = writers(account.outOfBand(events, own), own)
+		writes := account.outOfBand(events, own)
+		folded.Writers = writers(writes, own)
+		for _, e := range writes {
+			folded.Candidates = append(folded.Candidates, history.Writer{By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
+		}
 	}
 	return folded
 }
@@ -76,7 +81,7 @@ func (a Account) relate(entry ledger.Entry, e event.Event) relation {
 		return unrelated
 	}
 	reception := e.Stage == event.RequestReceived
-	apart := entry.At.Before(e.RequestReceivedTimestamp.Add(-ledger.ClockSkew)) || entry.At.After(lastCommit(e).Add(ledger.ClockSkew))
+	apart := !attribution.CouldCommitAt(&e, entry.At)
 	switch isCaller := a.Ledger.Confirms(entry, e.EffectiveUser()); {
 	case !isCaller && reception && apart:
 		return unrelated
@@ -92,24 +97,6 @@ func (a Account) relate(entry ledger.Entry, e event.Event) relation {
 	return matching
 }
 
-// lastCommit is the time, by the event's clock, after which the request can no longer have been committed: its end, if
-// it was answered with success. Otherwise a client that leaves does not stop a commit, and the mint server's budget counts
-// from its own reception, which may lie anywhere before the end: kube-apiserver may have kept the request waiting. The end
-// of a request of which only the reception is known is its deadline at the latest.
-func lastCommit(e event.Event) time.Time {
-	end := e.StageTimestamp
-	if e.Stage == event.RequestReceived {
-		end = e.RequestReceivedTimestamp.Add(ledger.RequestLimit)
-	}
-	if end.Before(e.RequestReceivedTimestamp) {
-		end = e.RequestReceivedTimestamp
-	}
-	if e.Outcome() == event.Succeeded {
-		return end
-	}
-	return end.Add(ledger.WriteBudget)
-}
-
 // attribute says who asked for an entry, or why nobody is named, if events say anything of it.
 func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.Entry, []history.Finding) {
 	finding := func(t history.FindingType, message string) []history.Finding {
@@ -120,11 +107,9 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 	case unrelated, another:
 		return a.before(entry)
 	case skewed:
-		return nil, finding(history.FindingSkewed, "The audit log has this operation at a time that does not fit the ledger's, so nobody is named. "+
-			"Compare the clocks of the kube-apiservers and the mint servers; if they agree, the audit id was used twice.")
+		return nil, finding(history.FindingSkewed, history.SkewedMessage)
 	case differing:
-		return nil, finding(history.FindingMismatch, "The audit log has this operation under another user than the one that the mint server saw. "+
-			"Its request did not come through kube-apiserver as logged, or the ledger was written by another hand.")
+		return nil, finding(history.FindingMismatch, history.MismatchMessage)
 	case begun:
 		// The end of the request is missing. Where others began one like it, or more is missing, it may be another's.
 		if len(others) > 0 || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool { return g.Open() && g.Explains(entry.At) }) {
@@ -137,11 +122,11 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 		attributed.Response = history.Unknown
 	}
 	if len(requests) == 1 {
-		attributed.ImpersonatedBy = impersonator(first)
+		attributed.ImpersonatedBy = attribution.Impersonator(&first)
 		return []history.Entry{attributed}, nil
 	}
 	conflict := finding(history.FindingConflict, fmt.Sprintf("The audit log has two requests that could be this operation: by %s, and by %s. "+
-		"The archive has both under the operation's time.", actor(first), actor(requests[1])))
+		history.ConflictAdvice, actor(first), actor(requests[1])))
 	if attributed.By != requests[1].EffectiveUser() { // by outer white space
 		return nil, conflict
 	}
@@ -160,17 +145,9 @@ func (a Account) before(entry ledger.Entry) ([]history.Entry, []history.Finding)
 	return a.Before.Entries[i : i+1], conflicts
 }
 
-// impersonator is the authenticated user of the request where it is another than the effective one, else "".
-func impersonator(e event.Event) string {
-	if name := e.Impersonator(); name != e.EffectiveUser() {
-		return name
-	}
-	return ""
-}
-
 // actor tells who made a request from all others.
 func actor(e event.Event) string {
-	if name := impersonator(e); name != "" {
+	if name := attribution.Impersonator(&e); name != "" {
 		return fmt.Sprintf("%q on behalf of %q", name, e.EffectiveUser())
 	}
 	return fmt.Sprintf("%q", e.EffectiveUser())
@@ -189,8 +166,7 @@ func (a Account) restored(events []event.Event, own []string) []history.Finding 
 		}
 		return []history.Finding{{
 			Type: history.FindingRestored, Revision: entry.Revision,
-			Message: "The audit log has this operation committed to a Secret that is no more; this one was put in its place with the same ledger, " +
-				"as from a backup. The password is the one of then.",
+			Message: history.RestoredMessage,
 		}}
 	}
 	return nil
@@ -200,8 +176,8 @@ func (a Account) restored(events []event.Event, own []string) []history.Finding 
 func writers(writes []event.Event, own []string) []string {
 	var names []string
 	for _, write := range writes {
-		for _, name := range []string{write.EffectiveUser(), impersonator(write)} {
-			if name != "" && !slices.Contains(own, name) && !slices.Contains(names, name) {
+		for _, name := range []string{write.EffectiveUser(), attribution.Impersonator(&write)} {
+			if name != "" && !attribution.Components(own).Has(name) && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

@@ -192,7 +192,7 @@ func matters(write event.Event, own []string) bool {
 
 func (l *Loop) ack(m *stream.Message) {
 	if err := m.Ack(); err != nil {
-		l.log.Warn("acknowledging an event; it comes again", "error", err)
+		l.log.Warn("failed to acknowledge an event; it will be redelivered", "error", err)
 	}
 }
 
@@ -245,6 +245,20 @@ func severity(err error, attempt int) slog.Level {
 	return slog.LevelWarn
 }
 
+// Refold recomputes an account's history from its stored evidence, and writes it if it differs. An account that no
+// longer exists is not an error.
+func (l *Loop) Refold(ctx context.Context, namespace, credential string) error {
+	t := target{namespace, credential}
+	if !t.possible() {
+		return nil
+	}
+	err := l.project(ctx, t, nil)
+	if errors.Is(err, errNoSecret) || errors.Is(err, errNotGranted) { // the grant is deleted with the Secret
+		return nil
+	}
+	return err
+}
+
 // project brings the account's history up to what is known with the messages.
 func (l *Loop) project(ctx context.Context, t target, messages []*stream.Message) error {
 	var err error
@@ -293,7 +307,7 @@ func (l *Loop) starts() bool {
 
 // Why an account cannot be read, yet or any more.
 var (
-	errNotGranted = errors.New("the account may not be read")
+	errNotGranted = errors.New("no permission to read the account Secret")
 	errNoSecret   = errors.New("the account has no Secret") // or it is just being put back from a backup
 )
 
@@ -325,7 +339,7 @@ func (l *Loop) awaitSecret(ctx context.Context, queue *queue, t target, messages
 		if isSuccess(m.Event) {
 			level = slog.LevelWarn
 		}
-		l.log.Log(ctx, level, "an event of an account that this part may not read is let go",
+		l.log.Log(ctx, level, "dropping an event: the projector has no permission to read the account Secret",
 			"namespace", t.namespace, "credential", t.credential, "received", m.Event.RequestReceivedTimestamp)
 		l.ack(m)
 	}

@@ -1,12 +1,14 @@
 package projector
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
@@ -59,7 +61,7 @@ func (r *Rebuild) Take(e event.Event) {
 		return
 	}
 	if e, ok := readable(e); ok && a.bears(e) {
-		if e.Annotations[event.DecisionAnnotation] == allowed[event.DecisionAnnotation] {
+		if maps.Equal(e.Annotations, allowed) {
 			e.Annotations = allowed
 		}
 		a.events = append(a.events, e)
@@ -79,6 +81,22 @@ type Rewritten struct {
 	Rebuilt    history.History `json:"rebuilt"`
 }
 
+// writtenEarlier reports whether shown is how a release before 0.3.0 stored the rebuilt history: in other words, without
+// candidates, and with writers in any order, the garbage collector among them.
+func (r *Rebuild) writtenEarlier(shown, rebuilt history.History) bool {
+	if len(shown.Candidates) > 0 || len(shown.Findings)+len(shown.Writers) == 0 {
+		return false
+	}
+	normalized := func(h history.History) string {
+		h.Candidates = nil
+		h.Writers = slices.DeleteFunc(slices.Sorted(slices.Values(h.Writers)), func(name string) bool {
+			return slices.Contains(attribution.Collectors(), name) || attribution.Components(r.own).Has(name)
+		})
+		return h.Reworded().Encode()
+	}
+	return normalized(shown) == normalized(rebuilt)
+}
+
 // Differences are those of accounts that had not changed for a while at a time. Of what happened before since the archive
 // may know nothing: there what is shown is believed as far as the ledger confirms it.
 func (r *Rebuild) Differences(since, at time.Time, gaps []gap.Gap) []Rewritten {
@@ -96,9 +114,9 @@ func (r *Rebuild) Differences(since, at time.Time, gaps []gap.Gap) []Rewritten {
 		a.Before.Entries = slices.DeleteFunc(slices.Clone(shown.Entries), func(e history.Entry) bool { return !isOld(e) })
 		made := Fold(a.Account, a.events, r.own)
 		if a.Ledger.Oldest().At.Before(since) {
-			made.Findings, made.Writers = shown.Findings, shown.Writers // what they rest on may be older
+			made.Findings, made.Writers, made.Candidates = shown.Findings, shown.Writers, shown.Candidates // what they rest on may be older
 		}
-		if text, _ := fitInto(made, a.room); text != a.shown {
+		if text, _ := fitInto(made, a.room); text != a.shown && !r.writtenEarlier(shown, made) {
 			all = append(all, Rewritten{t.namespace, t.credential, a.Ledger.Oldest().At, shown, made})
 		}
 	}

@@ -35,11 +35,11 @@ type account struct {
 
 var (
 	findingsMetric = prometheus.NewDesc("mintlog_findings",
-		"Warnings on the accounts of the enrolled namespaces, by type.", []string{"type"}, nil)
+		"Findings on the accounts of the enrolled namespaces, by type.", []string{"type"}, nil)
 	attributionsMetric = prometheus.NewDesc("mintlog_attributions",
 		"Operations in the histories of the enrolled namespaces, by attribution.", []string{"attribution"}, nil)
 	accountsMetric = prometheus.NewDesc("mintlog_accounts",
-		"Accounts of the enrolled namespaces, by where their password came from.", []string{"origin"}, nil)
+		"Accounts of the enrolled namespaces, by password origin.", []string{"origin"}, nil)
 	lastChangeMetric = prometheus.NewDesc("mintlog_credential_last_change_timestamp_seconds",
 		"When the password of an account last changed, and by which operation.", []string{"namespace", "credential", "operation"}, nil)
 )
@@ -66,7 +66,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 		a, ok := c.seen[secret]
 		if !ok || !now.Before(a.until) {
 			view, _ := c.viewer.view(secret)
-			a = summarize(view, now)
+			a = summarize(view, now, c.viewer.pendingFor())
 		}
 		seen[secret] = a
 		origins[a.origin]++
@@ -89,7 +89,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 
 // summarize counts a view. What is pending in it will not be for ever, and what is unattributed may expire at any time, or
 // come to lie in a gap.
-func summarize(view *v1alpha1.Credential, now time.Time) account {
+func summarize(view *v1alpha1.Credential, now time.Time, deadline time.Duration) account {
 	a := account{origin: view.Status.Password.Origin, until: now.AddDate(1, 0, 0)}
 	for _, f := range view.Status.Findings {
 		a.findings = append(a.findings, f.Type)
@@ -99,7 +99,7 @@ func summarize(view *v1alpha1.Credential, now time.Time) account {
 			a.changed, a.operation = o.At.Time, strings.ToLower(o.Operation)
 		}
 		a.attributions = append(a.attributions, o.Attribution)
-		switch settled := o.At.Add(Settling); {
+		switch settled := o.At.Add(deadline); {
 		case o.Attribution == v1alpha1.AttributionUnattributed:
 			a.until = now
 		case o.Attribution == v1alpha1.AttributionPending && settled.Before(a.until):

@@ -16,15 +16,15 @@ import (
 )
 
 var columns = []metav1.TableColumnDefinition{
-	{Name: "Name", Type: "string", Format: "name", Description: "Release and account, the name to mint by."},
+	{Name: "Name", Type: "string", Format: "name", Description: "The credential's name, <release>.<account>."},
 	{Name: "Username", Type: "string", Description: "The login, as the application declares it."},
 	{Name: "Origin", Type: "string", Description: "Where the password came from: NotIssued, Migrated, Minted or Revoked."},
 	{Name: "Engine", Type: "string", Description: "Whether the application has the password: Applied, Pending, Failed or Unknown."},
 	{Name: "Last Change", Type: "string", Description: "How long ago the password was last changed."},
-	{Name: "By", Type: "string", Description: "Who changed the password last, by the audit log."},
-	{Name: "Findings", Type: "string", Description: "Warnings: where the record of operations and the audit log disagree."},
+	{Name: "By", Type: "string", Description: "Who last changed the password, according to the audit log."},
+	{Name: "Findings", Type: "string", Description: "Discrepancies between the ledger, the Secret and the audit log."},
 	{Name: "Age", Type: "string", Description: "How long ago the account was created."},
-	{Name: "Revision", Type: "integer", Priority: 1, Description: "How often the password was changed."},
+	{Name: "Revision", Type: "integer", Priority: 1, Description: "The revision of the latest operation."},
 	{Name: "Format", Type: "string", Priority: 1, Description: "How the password is stored."},
 }
 
@@ -81,37 +81,44 @@ func (s *Storage) age(t time.Time) string {
 }
 
 // by is who asked for the newest operation; where nobody is named, the attribution in brackets says why. A password that
-// somebody wrote since is not that one's, but of who wrote the Secret last.
+// somebody wrote since is not that one's, but of one of the Secret's writers.
 func by(c *v1alpha1.Credential) string {
 	for _, f := range c.Status.Findings {
 		if f.Type != string(history.FindingOutOfBand) {
 			continue
 		}
-		if f.By == "" {
+		if len(c.Status.Writers) == 0 {
 			return "<by hand>"
 		}
-		return named(f.By)
+		var candidates []string
+		for _, w := range c.Status.Writers {
+			candidates = append(candidates, actorName(w.By, w.ImpersonatedBy))
+		}
+		return strings.Join(candidates, alternative)
 	}
 	if len(c.Status.History) == 0 {
 		return unknown
 	}
 	o := c.Status.History[0]
-	switch {
-	case o.By == "":
+	if o.By == "" {
 		return "<" + strings.ToLower(o.Attribution) + ">"
-	case o.ImpersonatedBy != "":
-		return named(o.ImpersonatedBy) + actingAs + named(o.By)
-	default:
-		return named(o.By)
 	}
+	return actorName(o.By, o.ImpersonatedBy)
 }
 
-const actingAs = ", acting as "
+func actorName(user, impersonator string) string {
+	if impersonator == "" {
+		return named(user)
+	}
+	return named(impersonator) + actingAs + named(user)
+}
+
+const actingAs, alternative = ", acting as ", " or "
 
 // named is a user's name, in quotes where it looks like words of the table's own, for nobody is called <platform>, or like
 // another name.
 func named(user string) string {
-	if strings.HasPrefix(user, "<") || strings.HasPrefix(user, `"`) || strings.Contains(user, actingAs) ||
+	if strings.HasPrefix(user, "<") || strings.HasPrefix(user, `"`) || strings.Contains(user, actingAs) || strings.Contains(user, alternative) ||
 		strings.Contains(user, v1alpha1.Cut) || strings.TrimSpace(user) != user {
 		user = strconv.QuoteToASCII(user)
 	}

@@ -1,8 +1,10 @@
 package credential
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,14 +14,15 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// Settling is how long an operation may wait for its audit event before it counts as unattributed.
-const Settling = 2 * time.Minute
+// Settling is how long an operation may wait for its audit event before it counts as unattributed, by default.
+const Settling = attribution.DefaultDeadline
 
 // secretName is the account Secret of a credential.
 func secretName(credential string) string { return credential + event.AccountSecretSuffix }
@@ -31,10 +34,11 @@ func (s *Storage) view(ctx context.Context, secret *corev1.Secret) *v1alpha1.Cre
 	served, err := servedDefinition(s.cluster, secret.Labels[accountsecret.KindLabel])
 	if err != nil {
 		c.Status.Findings = append(c.Status.Findings, v1alpha1.Finding{
-			Type: v1alpha1.FindingNotServed, Message: err.Error() + ": it cannot be minted until the platform's administrators mend that",
+			Type: v1alpha1.FindingNotServed, Message: err.Error() + ": it cannot be minted until a platform administrator fixes the definition",
 		})
 		return c
 	}
+	c.Spec.NextFormat = served.Block.Format.Name
 	if c.Spec.Format == "" { // the ledger does not say
 		c.Spec.Format = served.Block.Format.Name
 	}
@@ -67,8 +71,12 @@ func servedDefinition(c *informers.Cluster, kind string) (*informers.Definition,
 type viewer struct {
 	now       func() time.Time
 	retention time.Duration
-	gaps      Gaps // nil: none is known of
+	deadline  time.Duration // of attribution; 0: Settling
+	gaps      Gaps          // nil: none is known of
 }
+
+// pendingFor is how long an operation without an audit event is Pending.
+func (v viewer) pendingFor() time.Duration { return cmp.Or(v.deadline, Settling) }
 
 // Gaps tell where parts of the audit log are known to be missing. They are asked at every read, so they answer from
 // memory, also while what they know it from is down.
@@ -101,7 +109,7 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 		c.Status.Password.Origin = origin(secret)
 		c.Status.Findings = []v1alpha1.Finding{{
 			Type:    string(history.FindingBrokenLedger),
-			Message: "the record of this account cannot be read; the next mint or revoke begins a new one",
+			Message: "the account's ledger cannot be read; the next mint or revoke starts a new one",
 		}}
 		return c, ledger.Entry{}
 	}
@@ -111,7 +119,14 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 	c.Spec.Format = newest.Format
 	c.Status.Password = v1alpha1.PasswordStatus{Origin: newest.Operation.Origin(), At: &at, Revision: newest.Revision}
 	c.Status.History = v.operations(book, written)
-	c.Status.Findings = v.findings(secret, book, written, c.Status.History)
+	if book.StoredDigest(newest.AuditID, secret.Data[corev1.BasicAuthPasswordKey]) != newest.Stored {
+		writers := written.PossibleWriters()
+		c.Status.Findings = []v1alpha1.Finding{outOfBand(newest.Revision, writers)}
+		for _, w := range writers {
+			c.Status.Writers = append(c.Status.Writers, v1alpha1.Writer(w))
+		}
+	}
+	c.Status.Findings = append(c.Status.Findings, v.findings(written, c.Status.History)...)
 	return c, newest
 }
 
@@ -141,7 +156,7 @@ func readHistory(secret *corev1.Secret) history.History {
 	if err != nil {
 		return history.History{}
 	}
-	return h
+	return h.Reworded()
 }
 
 // operations are the newest entries of the ledger, each with its attribution.
@@ -174,7 +189,7 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 	switch {
 	case entry.Operation.ByPlatform():
 		return history.Platform
-	case age < Settling:
+	case age < v.pendingFor():
 		return history.Pending
 	case age > v.retention:
 		return history.Expired
@@ -184,16 +199,8 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 }
 
 // findings are the projector's, and those that depend on time or on nothing having come.
-func (v viewer) findings(secret *corev1.Secret, book ledger.Ledger, written history.History, operations []v1alpha1.Operation) []v1alpha1.Finding {
+func (v viewer) findings(written history.History, operations []v1alpha1.Operation) []v1alpha1.Finding {
 	var all []v1alpha1.Finding
-	newest := book.Newest()
-	if book.StoredDigest(newest.AuditID, secret.Data[corev1.BasicAuthPasswordKey]) != newest.Stored {
-		finding := v1alpha1.Finding{Type: string(history.FindingOutOfBand), Revision: newest.Revision, Message: outOfBand(written.Writers)}
-		if len(written.Writers) > 0 {
-			finding.By = written.Writers[0]
-		}
-		all = append(all, finding)
-	}
 	explained := map[int64]bool{} // the log has the operation, and the projector says why that names nobody
 	for _, f := range written.Findings {
 		explained[f.Revision] = explained[f.Revision] ||
@@ -203,7 +210,7 @@ func (v viewer) findings(secret *corev1.Secret, book ledger.Ledger, written hist
 		if o.Attribution == string(history.Unattributed) && !explained[o.Revision] {
 			all = append(all, v1alpha1.Finding{
 				Type: string(history.FindingUnattributed), Revision: o.Revision,
-				Message: fmt.Sprintf("no audit event for this %s: it did not pass the log, or the log lost it", strings.ToLower(o.Operation)),
+				Message: fmt.Sprintf("no audit event for this %s: the request bypassed kube-apiserver, or the event was lost", strings.ToLower(o.Operation)),
 			})
 			all = append(all, v.inGap(o)...)
 		}
@@ -235,7 +242,7 @@ func gapMessage(g gap.Gap) string {
 	if !g.From.IsZero() {
 		bounds = "from " + g.From.UTC().Format(time.RFC3339) + " " + bounds
 	}
-	return fmt.Sprintf("the audit log %q is missing %s (%s), and the name may be there; \"mintlog replay\" may bring it back",
+	return fmt.Sprintf("the audit log %q is missing %s (%s), and the event may be in that gap; \"mintlog replay\" may recover it",
 		g.Source, bounds, g.Reason)
 }
 
@@ -248,21 +255,24 @@ var writtenByProjector = map[history.FindingType]bool{
 	history.FindingRestored:    true,
 }
 
-func outOfBand(writers []string) string {
+// outOfBand is the finding for a password that the newest operation did not write. It names a user only if there is no
+// other candidate.
+func outOfBand(revision int64, writers []history.Writer) v1alpha1.Finding {
+	finding := v1alpha1.Finding{Type: string(history.FindingOutOfBand), Revision: revision}
+	names := make([]string, len(writers))
+	for i, w := range writers {
+		if names[i] = strconv.Quote(w.By); w.ImpersonatedBy != "" {
+			names[i] = strconv.Quote(w.ImpersonatedBy) + actingAs + names[i]
+		}
+	}
 	switch len(writers) {
 	case 0:
-		return "the audit log names nobody who wrote the Secret since"
+		finding.Message = "the audit log has no write of the Secret that explains the stored password"
 	case 1:
-		return fmt.Sprintf("the audit log has a write of the Secret about then or since, by %q", writers[0])
+		finding.By, finding.ImpersonatedBy = writers[0].By, writers[0].ImpersonatedBy
+		finding.Message = "the audit log has a direct write of the Secret by " + names[0]
 	default:
-		return "the audit log has writes of the Secret about then or since, the last one first, by " + quoted(writers)
+		finding.Message = "the audit log does not show which write of the Secret set the password; the candidates are " + strings.Join(names, " and ")
 	}
-}
-
-func quoted(names []string) string {
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = fmt.Sprintf("%q", name)
-	}
-	return strings.Join(quoted, ", ")
+	return finding
 }

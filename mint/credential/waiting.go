@@ -20,13 +20,13 @@ func waiting(release *informers.Release, block definition.Block, secretName stri
 	}
 	lacks := release.Lacks(stored)
 	if lacks && release.Suspended {
-		return "the HelmRelease " + release.Name + " is suspended: the application takes the password over when it is resumed"
+		return "the HelmRelease " + release.Name + " is suspended: the password is applied when it is resumed"
 	}
 	if !slices.ContainsFunc(release.ValuesFrom, func(e informers.ValuesEntry) bool { return e.Secret == secretName }) {
-		return "the HelmRelease " + release.Name + " has no entry in spec.valuesFrom that brings the password; if that lasts, its Events say why"
+		return "the HelmRelease " + release.Name + " has no entry in spec.valuesFrom for the password; if this persists, check its Events"
 	}
 	if lacks {
-		return "the HelmRelease " + release.Name + " is not upgraded to the new password yet, and the old one works; if that lasts, its conditions say why"
+		return "the HelmRelease " + release.Name + " is not upgraded to the new password yet, and the old one works; if this persists, check its conditions"
 	}
 	return ""
 }
@@ -37,5 +37,5 @@ func keptByChart(secret *corev1.Secret) string {
 	if chart == "" {
 		return ""
 	}
-	return fmt.Sprintf("the application's chart keeps a password of its own in the Secret %s: the application uses that one, whatever is minted here", chart)
+	return fmt.Sprintf("the application's chart keeps a password of its own in the Secret %s: the application uses that one and ignores minted passwords", chart)
 }

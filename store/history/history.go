@@ -85,6 +85,28 @@ type History struct {
 	// Writers are the users other than the platform's own parts who wrote the Secret after its newest ledger entry, the
 	// last one first: the mint server names them if the stored password is not what that entry wrote.
 	Writers []string `json:"writers,omitempty"`
+	// Candidates are the same writes with each impersonator beside the impersonated user. Releases before 0.3.0 read and
+	// write only Writers.
+	Candidates []Writer `json:"candidates,omitempty"`
+}
+
+// A Writer is a user who may have written the password directly.
+type Writer struct {
+	By             string `json:"by"`                       // the effective user
+	ImpersonatedBy string `json:"impersonatedBy,omitempty"` // the authenticated user, if different
+}
+
+// PossibleWriters returns everyone who may have written the password directly. The order carries no meaning: the last
+// write of a Secret need not be the one that changed the password.
+func (h History) PossibleWriters() []Writer {
+	if len(h.Candidates) > 0 {
+		return h.Candidates
+	}
+	var writers []Writer
+	for _, name := range h.Writers {
+		writers = append(writers, Writer{By: name})
+	}
+	return writers
 }
 
 // Parse reads a history annotation; an absent one is the empty history.

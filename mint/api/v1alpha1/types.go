@@ -10,38 +10,42 @@ import (
 
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 
-// A Credential is the read view of one account of an application: which login it is, how its password came about, and
-// who changed it. It is named <release>.<account>, has no storage of its own, and never shows a password or a stored
-// form of one. Whoever may get credentials in the namespace reads all of it, the names in the history included. Its
-// metadata.uid and metadata.resourceVersion are those of the Secret behind it. To get a new password, create its
-// subresource mint; to shut everybody out, create its subresource revoke.
+// Credential is a read-only view of one account of an application: its username, the origin of its password, and who
+// changed it. It is named <release>.<account>, is computed from the account Secret, and never contains a password or
+// a hash. Anyone who can get credentials in the namespace can read all of it, including the usernames in the
+// history. Create the mint subresource to get a new password, or the revoke subresource to invalidate the current
+// one.
 type Credential struct {
 	metav1.TypeMeta `json:",inline"`
-	// Standard object metadata. uid is the identity of the account: it changes when the application is deleted and
-	// created again.
+	// Standard object metadata. uid and resourceVersion are those of the account Secret. The uid changes when the
+	// application is deleted and recreated.
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// What the account is. It follows from the application and is not written through this API.
+	// Describes the account. It is derived from the application and cannot be set through this API.
 	// +optional
 	Spec CredentialSpec `json:"spec,omitempty"`
-	// What is known of the account's password and of the operations on it.
+	// The state of the password and its recent history.
 	// +optional
 	Status CredentialStatus `json:"status,omitempty"`
 }
 
-// CredentialSpec says what the account is.
+// CredentialSpec describes an account.
 type CredentialSpec struct {
-	// The application that the account is a login of.
+	// The application that the account belongs to.
 	// +optional
 	Application ApplicationReference `json:"application,omitempty"`
-	// The name to log in with, as the application declares it.
+	// The login name, as declared by the application.
 	// +optional
 	Username string `json:"username,omitempty"`
-	// How the current password is stored: scram-sha-256, mysql-native, sha256, apr1, bcrypt, plaintext, or the name of a
-	// format of the platform's own.
+	// The format of the stored password: scram-sha-256, mysql-native, sha256, apr1, bcrypt, plaintext, or the name of a
+	// webhook format.
 	// +optional
 	Format string `json:"format,omitempty"`
+	// The format that the ApplicationDefinition currently specifies, which the next mint uses. Absent if the kind is not
+	// served.
+	// +optional
+	NextFormat string `json:"nextFormat,omitempty"`
 }
 
 // ApplicationReference names an application in the credential's namespace.
@@ -49,28 +53,43 @@ type ApplicationReference struct {
 	// The application's kind, such as Postgres.
 	// +optional
 	Kind string `json:"kind,omitempty"`
-	// The application's name, without the prefix that its release bears.
+	// The application's name, without the release prefix.
 	// +optional
 	Name string `json:"name,omitempty"`
 }
 
-// CredentialStatus is what is known of the account's password and of the operations on it.
+// CredentialStatus is the state of an account's password and its recent history.
 type CredentialStatus struct {
-	// How the current password came about.
+	// The origin of the current password.
 	// +optional
 	Password PasswordStatus `json:"password,omitempty"`
-	// Whether the application checks logins by that password yet.
+	// Whether the application has applied the current password.
 	// +optional
 	Engine *EngineStatus `json:"engine,omitempty"`
-	// The newest operations on the account, at most ten, newest first. That an operation happened, which one, and when
-	// stands in the account's own record; who asked for it comes from the audit log of the Kubernetes API server.
+	// The last ten operations, newest first. The operation and its time come from the account's ledger; the user comes
+	// from the Kubernetes audit log.
 	// +optional
 	// +listType=atomic
 	History []Operation `json:"history,omitempty"`
-	// Warnings: where the account's record and the audit log disagree, or why the account cannot be minted. Empty is good.
+	// Discrepancies between the ledger, the Secret and the audit log, and reasons why the account cannot be minted.
+	// Empty for a healthy account.
 	// +optional
 	// +listType=atomic
 	Findings []Finding `json:"findings,omitempty"`
+	// With an OutOfBand finding, the users who may have written the password: the last five, except those whose writes
+	// are known to have left it unchanged. If there are several, each is a candidate.
+	// +optional
+	// +listType=atomic
+	Writers []Writer `json:"writers,omitempty"`
+}
+
+// Writer is a user who wrote the account Secret directly, according to the audit log.
+type Writer struct {
+	// The user that the request ran as.
+	By string `json:"by"`
+	// The authenticated user, if the request used impersonation.
+	// +optional
+	ImpersonatedBy string `json:"impersonatedBy,omitempty"`
 }
 
 // Where a password came from: the values of status.password.origin.
@@ -85,21 +104,21 @@ const (
 	OriginRevoked = ledger.OriginRevoked
 )
 
-// PasswordStatus says how the current password came about.
+// PasswordStatus describes the stored password.
 type PasswordStatus struct {
-	// NotIssued: nobody ever saw it; mint to get one. Migrated: taken over from where the platform kept it before.
-	// Minted: made by mint and shown once, to whoever asked. Revoked: replaced by one that nobody saw. It tells what is
-	// stored; when the application has taken it over is another matter.
+	// NotIssued: a random password that nobody has seen; mint to get one. Migrated: imported from an existing Secret or
+	// value. Minted: generated by a mint and returned once. Revoked: replaced by a password that nobody has seen. See
+	// status.engine for whether the application has applied it.
 	// +optional
 	Origin string `json:"origin,omitempty"`
-	// When it was stored, in microseconds by the mint server's clock.
+	// When the password was stored, by the mint server's clock.
 	// +optional
 	At *metav1.MicroTime `json:"at,omitempty"`
-	// The revision of the newest operation, counted from 1; absent if there was none.
+	// The revision of the latest operation, starting at 1. Absent if there is none.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// Why the application cannot take the password over for now, for people: its release is suspended, for one. Absent
-	// where nothing that the platform knows of stands in the way, which does not say that it has been taken over.
+	// A human-readable reason why the application cannot apply the password yet, such as a suspended release. An empty
+	// value does not mean that the password has been applied.
 	// +optional
 	Waiting string `json:"waiting,omitempty"`
 }
@@ -112,16 +131,16 @@ const (
 	EngineUnknown = "Unknown"
 )
 
-// EngineStatus says whether the application checks logins by the newest password, on the word of the operator that runs
-// its engine. It is found out at each read.
+// EngineStatus says whether the application has applied the current password, as reported by its operator. It is
+// computed on every read.
 type EngineStatus struct {
-	// Applied: logins are checked by it. Pending: not yet; the old password works until then. Failed: the engine's operator
-	// could not apply it, and may try again. Unknown: nobody can say; try to log in.
+	// Applied: the password is in effect. Pending: the previous password is still in effect. Failed: the operator could
+	// not apply the password and may retry. Unknown: no status is available; test by logging in.
 	State string `json:"state"`
-	// The revision of the operation that this is about: the newest.
+	// The revision that the state refers to, which is always the latest.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// Why it is so, for people. Absent where the state says it all.
+	// Human-readable details about the state.
 	// +optional
 	Message string `json:"message,omitempty"`
 }
@@ -149,35 +168,33 @@ const (
 	ResponseUnknown = string(history.Unknown)
 )
 
-// An Operation changed the account's password.
+// Operation is one change of an account's password.
 type Operation struct {
-	// Identifies the operation: 128 random bits in hexadecimal. The newest operation's id is what scripts should give
-	// as a precondition of the next.
+	// The operation's ID, 128 random bits in hexadecimal. Scripts should pass the latest ID as a precondition of the
+	// next operation.
 	ID string `json:"id"`
-	// One more than the operation before, beginning at 1.
+	// The operation's sequence number, starting at 1.
 	Revision int64 `json:"revision"`
-	// Create and Migrate are the platform's own doing. Mint made a new password and showed it once. Revoke made one
-	// that nobody saw.
+	// Create: the platform seeded the account. Migrate: an existing password was imported. Mint: a password was
+	// generated and returned once. Revoke: a password was generated and discarded.
 	Operation string `json:"operation"`
-	// When the new password was stored, in microseconds by the mint server's clock.
+	// When the password was stored, by the mint server's clock.
 	At metav1.MicroTime `json:"at"`
-	// The user on whose behalf the request ran, as the audit log has it. Absent unless attribution is AuditLog.
+	// The user that the request ran as, according to the audit log. Set only if attribution is AuditLog.
 	// +optional
 	By string `json:"by,omitempty"`
-	// The user who really authenticated, if the request ran on behalf of another. Absent where the log contradicts
-	// itself in this (see findings).
+	// The authenticated user, if the request used impersonation. Absent if the operation has a Conflict finding.
 	// +optional
 	ImpersonatedBy string `json:"impersonatedBy,omitempty"`
-	// On whose word the name stands. AuditLog: on the API server's audit log. Platform: there was no request. Pending:
-	// the log's event has not come yet. Unattributed: none came within two minutes; see findings. Expired: no event is
-	// known, and the operation is older than what the platform retains of the log.
+	// The source of the username. AuditLog: the Kubernetes audit log. Platform: the operation had no request. Pending:
+	// the audit event has not arrived yet. Unattributed: no event arrived within the attribution deadline, two minutes
+	// by default; see findings. Expired: no event is known, and the operation is older than the log's retention period.
 	Attribution string `json:"attribution"`
-	// True if the audit log had the request, and who asked, before the password changed. Absent where the platform does not
-	// wait for that.
+	// True if the request and its user were in the audit log before the password changed. Set only in strict mode.
 	// +optional
 	Logged bool `json:"logged,omitempty"`
-	// What the log says of the answer. Success: it was sent. Unknown: the operation took effect and its answer may
-	// never have arrived; whoever needs the password mints again. Absent where nothing is known.
+	// The response according to the audit log. Success: it was sent. Unknown: the operation took effect, but the client
+	// may not have received the password; mint again if it is needed. Absent if the operation is not attributed.
 	// +optional
 	Response string `json:"response,omitempty"`
 }
@@ -186,143 +203,147 @@ type Operation struct {
 // broken or gone.
 const FindingNotServed = "NotServed"
 
-// A Finding is a warning: the account's record and the audit log disagree, or the account cannot be minted.
+// Finding reports a discrepancy between the ledger, the Secret and the audit log, or that the account cannot be
+// minted.
 type Finding struct {
-	// Unattributed: an operation did not pass the audit log, or the log lost it. Mismatch: the log has another user
-	// under the operation's audit id. Conflict: the log contradicts itself about the operation. Skewed: all agrees but
-	// the time. Uncommitted: the log reports a success that the account does not have. OutOfBand: the stored password
-	// is not what the newest operation wrote. Restored: the account's Secret was recreated with its old contents.
-	// BrokenLedger: the account's record of its operations is not readable. Gap: part of the log is known to be missing
-	// where an unattributed operation lies. NotServed: the platform's definition of the application's kind is broken or
-	// gone, so that the account cannot be minted; it can be revoked.
+	// Unattributed: the operation has no audit event. Mismatch: the audit log has a different user under the operation's
+	// audit ID. Conflict: requests by different users match the operation. Skewed: an audit event matches in everything
+	// but its time. Uncommitted: the audit log reports a successful operation that is not in the ledger. OutOfBand: the
+	// stored password is not the one that the latest operation wrote. Restored: the account Secret was recreated from a
+	// copy. BrokenLedger: the ledger cannot be parsed. Gap: an unattributed operation falls in a known gap in the audit
+	// log. NotServed: the kind's ApplicationDefinition is invalid or missing, so the account can be revoked but not
+	// minted.
 	Type string `json:"type"`
-	// The revision of the operation concerned; absent where there is none.
+	// The revision of the affected operation, if any.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// OutOfBand: who wrote the account's Secret last, by the audit log; absent where it names nobody.
+	// For OutOfBand, the user that the direct write ran as. Set only if there is exactly one candidate; see
+	// status.writers.
 	// +optional
 	By string `json:"by,omitempty"`
-	// What was found, for people.
+	// For OutOfBand, the authenticated user, if the direct write used impersonation.
+	// +optional
+	ImpersonatedBy string `json:"impersonatedBy,omitempty"`
+	// A human-readable description of the finding.
 	Message string `json:"message"`
 }
 
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 
-// CredentialList is a list of credentials of one namespace.
+// CredentialList is a list of credentials.
 type CredentialList struct {
 	metav1.TypeMeta `json:",inline"`
 	// Standard list metadata.
 	// +optional
 	metav1.ListMeta `json:"metadata,omitempty"`
 
-	// The credentials, ordered by name. Accounts that have no password yet and none seeded are not among them; they
-	// can be minted all the same.
+	// The credentials, ordered by namespace and name. A declared account without a Secret is not listed, but can be
+	// minted.
 	Items []Credential `json:"items"`
 }
 
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 
-// A CredentialMint asks for a new password, made by the server and shown in the answer, once. Create it at the
-// subresource mint of a credential. Nothing but apiVersion and kind needs to be filled in. The answer says that the
-// password is stored; when the application has taken it over is another matter.
+// CredentialMint requests a new password, which the server generates and returns once. Post it to the mint
+// subresource of a credential. Only apiVersion and kind are required. Success means that the password is stored; the
+// application may apply it later.
 type CredentialMint struct {
 	metav1.TypeMeta `json:",inline"`
-	// Standard object metadata. A name may be given if it is the credential's.
+	// Standard object metadata. If a name is set, it must be the credential's.
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// What is asked for.
+	// The parameters of the request.
 	// +optional
 	Spec MintSpec `json:"spec,omitempty"`
-	// The answer. What a request holds here is ignored.
+	// The result. Ignored in requests.
 	// +optional
 	Status MintStatus `json:"status,omitempty"`
 }
 
-// MintSpec says what a mint asks for.
+// MintSpec holds the parameters of a mint.
 type MintSpec struct {
-	// What must be true of the account, or nothing is done and the answer is 409 Conflict.
+	// Conditions that must hold, or the request fails with 409 Conflict and changes nothing.
 	// +optional
 	Preconditions *Preconditions `json:"preconditions,omitempty"`
 }
 
-// MintStatus answers a mint.
+// MintStatus is the result of a mint.
 type MintStatus struct {
-	// The name to log in with.
+	// The login name.
 	// +optional
 	Username string `json:"username,omitempty"`
-	// The new password, at least 32 characters. It is kept nowhere: this answer is the one place where it stands.
-	// Absent in the answer to a dry run.
+	// The new password, at least 32 characters long. This API returns it only in this response. Absent for a dry run.
 	// +optional
 	Password string `json:"password,omitempty"`
-	// Identifies the operation in the credential's history. Absent in the answer to a dry run.
+	// The operation's ID in the credential's history. Absent for a dry run.
 	// +optional
 	ID string `json:"id,omitempty"`
 	// The operation's revision in the credential's history.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// When the password was stored, in microseconds by the mint server's clock.
+	// When the password was stored, by the mint server's clock.
 	// +optional
 	At metav1.MicroTime `json:"at,omitzero"`
 }
 
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 
-// A CredentialRevoke asks that the account's password be replaced by one that nobody sees. Create it at the subresource
-// revoke of a credential. Nothing but apiVersion and kind needs to be filled in. The answer says that the replacement is
-// stored; when the application has taken it over, and whether sessions that are open stay open, is another matter.
+// CredentialRevoke replaces an account's password with one that nobody sees. Post it to the revoke subresource of a
+// credential. Only apiVersion and kind are required. Success means that the replacement is stored; the application
+// may apply it later, and open sessions may stay open.
 type CredentialRevoke struct {
 	metav1.TypeMeta `json:",inline"`
-	// Standard object metadata. A name may be given if it is the credential's.
+	// Standard object metadata. If a name is set, it must be the credential's.
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// What is asked for.
+	// The parameters of the request.
 	// +optional
 	Spec RevokeSpec `json:"spec,omitempty"`
-	// The answer. What a request holds here is ignored.
+	// The result. Ignored in requests.
 	// +optional
 	Status RevokeStatus `json:"status,omitempty"`
 }
 
-// RevokeSpec says what a revoke asks for.
+// RevokeSpec holds the parameters of a revoke.
 type RevokeSpec struct {
-	// What must be true of the account, or nothing is done and the answer is 409 Conflict.
+	// Conditions that must hold, or the request fails with 409 Conflict and changes nothing.
 	// +optional
 	Preconditions *Preconditions `json:"preconditions,omitempty"`
 }
 
-// RevokeStatus answers a revoke.
+// RevokeStatus is the result of a revoke.
 type RevokeStatus struct {
-	// The name that nobody can log in with any more, once the application has taken the change over.
+	// The login name whose password was revoked.
 	// +optional
 	Username string `json:"username,omitempty"`
-	// Identifies the operation in the credential's history. Absent in the answer to a dry run.
+	// The operation's ID in the credential's history. Absent for a dry run.
 	// +optional
 	ID string `json:"id,omitempty"`
 	// The operation's revision in the credential's history.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// When the replacement was stored, in microseconds by the mint server's clock.
+	// When the password was stored, by the mint server's clock.
 	// +optional
 	At metav1.MicroTime `json:"at,omitzero"`
 }
 
-// Preconditions must all be true of the account, or nothing is done and the answer is 409 Conflict. What is absent is
-// not checked.
+// Preconditions must all hold, or the request fails with 409 Conflict and changes nothing. Unset fields are not
+// checked.
 type Preconditions struct {
-	// The id of the newest operation in the credential's history. Scripts should give this one: it fails if anybody
-	// minted or revoked in between, and does not if nothing but the history was written.
+	// The ID of the latest operation in the history. Recommended for scripts: it fails after any other mint or revoke,
+	// but not after an update of the history alone.
 	// +optional
 	ID *string `json:"id,omitempty"`
-	// The revision of the newest operation. 0: the account must not exist yet.
+	// The revision of the latest operation. 0 means that the account must not exist yet.
 	// +optional
 	Revision *int64 `json:"revision,omitempty"`
-	// The credential's metadata.resourceVersion. It changes with every write of the account's Secret, the history's
-	// included.
+	// The credential's metadata.resourceVersion. It changes with every write of the account Secret, including history
+	// updates.
 	// +optional
 	ResourceVersion *string `json:"resourceVersion,omitempty"`
-	// The credential's metadata.uid. It fails if the application was deleted and created again.
+	// The credential's metadata.uid. It changes when the application is deleted and recreated.
 	// +optional
 	UID *types.UID `json:"uid,omitempty"`
 }
