@@ -2,18 +2,11 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/mintlog/mintlog/ingest/webhook"
 	"github.com/mintlog/mintlog/store/stream"
@@ -85,68 +78,4 @@ batches: follow the audit log's files as well where an outage may be longer.`,
 		}
 		return receive.parts(p, s)
 	}, where, receive)
-}
-
-// webhookKubeconfig is what a kube-apiserver needs to know of the receiver.
-type webhookKubeconfig struct{ server, name, ca, certificate, key string }
-
-func webhookKubeconfigCommand() *cobra.Command {
-	var k webhookKubeconfig
-	c := &cobra.Command{
-		Use:   "webhook-kubeconfig",
-		Short: "Print the file for a kube-apiserver's --audit-webhook-config-file",
-		Long: `webhook-kubeconfig prints the file that tells a kube-apiserver where to send its
-audit events. The certificates and the key are in it: it is a secret.
-
-Every kube-apiserver has a --name of its own: it is told apart by it in the
-source of the events.`,
-		Example: `  mintlog ingest webhook-kubeconfig --server https://mintlog-ingest:9443 --name control-plane-1 \
-    --certificate-authority ca.crt --client-certificate tls.crt --client-key tls.key > webhook.yaml`,
-		RunE: func(c *cobra.Command, _ []string) error {
-			text, err := k.render()
-			if err != nil {
-				return err
-			}
-			_, err = c.OutOrStdout().Write(text)
-			return err
-		},
-	}
-	flags := c.Flags()
-	flags.StringVar(&k.server, "server", "", "URL of \"mintlog ingest webhook\", as the kube-apiserver reaches it")
-	flags.StringVar(&k.name, "name", "", "name of the kube-apiserver")
-	flags.Var(text{&k.ca, isFile}, "certificate-authority", "CA of the receiver's certificate, PEM")
-	flags.Var(text{&k.certificate, isFile}, "client-certificate", "certificate of the kube-apiserver for this purpose, PEM")
-	flags.Var(text{&k.key, isFile}, "client-key", "key of that certificate, PEM")
-	return noArguments(c)
-}
-
-func (k *webhookKubeconfig) render() ([]byte, error) {
-	u, err := url.Parse(k.server)
-	if err != nil || u.Scheme != "https" || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil {
-		return nil, errors.New("--server: it is a URL like https://mintlog-ingest:9443, with nothing behind the port")
-	}
-	if err := webhook.CheckName(k.name); err != nil {
-		return nil, fmt.Errorf("--name: %w", err)
-	}
-	if k.ca == "" || k.certificate == "" || k.key == "" {
-		return nil, errors.New("--certificate-authority, --client-certificate and --client-key are needed: kube-apiserver and the receiver know each other by certificates")
-	}
-	u.Path = webhook.Path(k.name)
-	const name = "mintlog"
-	config := clientcmdapi.Config{
-		Clusters:       map[string]*clientcmdapi.Cluster{name: {Server: u.String(), CertificateAuthority: k.ca}},
-		AuthInfos:      map[string]*clientcmdapi.AuthInfo{name: {ClientCertificate: k.certificate, ClientKey: k.key}},
-		Contexts:       map[string]*clientcmdapi.Context{name: {Cluster: name, AuthInfo: name}},
-		CurrentContext: name,
-	}
-	if err := clientcmdapi.FlattenConfig(&config); err != nil {
-		return nil, fmt.Errorf("put the certificates into the file: %w", err)
-	}
-	if !x509.NewCertPool().AppendCertsFromPEM(config.Clusters[name].CertificateAuthorityData) {
-		return nil, errors.New("--certificate-authority: no certificate in it")
-	}
-	if _, err := tls.X509KeyPair(config.AuthInfos[name].ClientCertificateData, config.AuthInfos[name].ClientKeyData); err != nil {
-		return nil, fmt.Errorf("--client-certificate and --client-key: %w", err)
-	}
-	return clientcmd.Write(config)
 }

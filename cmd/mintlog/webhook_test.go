@@ -59,3 +59,20 @@ func TestTheWebhookKubeconfigIsOneThatKubeAPIServerReadsOrTheWrongFlagIsNamed(t 
 		require.NotContains(t, err.Error(), "secret")
 	}
 }
+
+func TestTheWebhookKubeconfigCanReferToPathsAndNameTheServer(t *testing.T) {
+	f := func(ca, certificate, key string, more ...string) {
+		t.Helper()
+		text, err := output(t, append([]string{"ingest", "webhook-kubeconfig", "--server=https://10.96.0.50:9443", "--name=cp-1",
+			"--tls-server-name=mintlog-ingest.mintlog.svc", "--certificate-authority=" + ca, "--client-certificate=" + certificate, "--client-key=" + key}, more...)...)
+		require.NoError(t, err)
+		config, err := clientcmd.Load([]byte(text))
+		require.NoError(t, err)
+		require.Equal(t, "mintlog-ingest.mintlog.svc", config.Clusters["mintlog"].TLSServerName)
+		require.Equal(t, key, config.AuthInfos["mintlog"].ClientKey)
+		require.Empty(t, config.AuthInfos["mintlog"].ClientKeyData)
+	}
+	f("/other/host/ca.crt", "/other/host/tls.crt", "/other/host/tls.key")
+	ca, certificate, key := webhookFiles(t)
+	f(ca, certificate, key, "--embed=false")
+}
