@@ -24,15 +24,18 @@ import (
 // kmsFlags say which KMS is read, and what of it.
 type kmsFlags struct {
 	host, scope, serviceAccount string
-	allowed                     []string
+	allowed, allowedPaths       []string
+	requireTLS                  bool
 }
 
 func (f *kmsFlags) bind(flags *pflag.FlagSet) {
 	f.scope, f.serviceAccount = "/{namespace}", "kms"
-	flags.Var(text{&f.host, isKMS}, "host", "HOST:PORT of the KMS of those KMSSecrets that name none")
-	flags.StringSliceVar(&f.allowed, "allowed-hosts", nil, "HOST:PORT of each KMS that a KMSSecret may name beside --host")
-	flags.Var(text{&f.scope, kms.CheckScope}, "scope", "a namespace's own path in the KMS: its KMSSecrets read there and below, and nowhere else")
-	flags.Var(text{&f.serviceAccount, isServiceAccount}, "service-account", "this part's own ServiceAccount in --namespace, for the commands that its messages name")
+	flags.Var(text{&f.host, isKMS}, "host", "HOST:PORT of the KMS for KMSSecrets without hostAPI")
+	flags.StringSliceVar(&f.allowed, "allowed-hosts", nil, "HOST:PORT of each further KMS that hostAPI may name")
+	flags.Var(text{&f.scope, kms.CheckScope}, "scope", "KMS path of each namespace; its KMSSecrets may read this path and those below it")
+	flags.StringArrayVar(&f.allowedPaths, "allowed-path", nil, "`NAMESPACE=PATH` that may be read in addition to --scope; * is every namespace, / is the root alone (repeatable)")
+	flags.BoolVar(&f.requireTLS, "require-tls", false, "refuse to sync a KMSSecret whose credentialsRef holds no TLS certificates")
+	flags.Var(text{&f.serviceAccount, isServiceAccount}, "service-account", "this component's ServiceAccount in --namespace, used in suggested commands")
 }
 
 func isKMS(host string) error {
@@ -42,27 +45,44 @@ func isKMS(host string) error {
 
 func (f *kmsFlags) validate() error {
 	if f.host == "" && len(f.allowed) == 0 {
-		return errors.New("--host or --allowed-hosts is needed: no KMS may be asked without")
+		return errors.New("--host or --allowed-hosts is required")
 	}
 	for _, host := range f.allowed {
 		if err := isKMS(host); err != nil {
 			return fmt.Errorf("--allowed-hosts %q: %w", host, err)
 		}
 	}
+	for _, entry := range f.allowedPaths {
+		namespace, path, ok := strings.Cut(entry, "=")
+		if !ok {
+			return fmt.Errorf("--allowed-path %q: must be NAMESPACE=PATH", entry)
+		}
+		if err := kms.CheckAllowedPath(namespace, path); err != nil {
+			return fmt.Errorf("--allowed-path %q: %w", entry, err)
+		}
+	}
 	return nil
+}
+
+func (f *kmsFlags) pathsByNamespace() map[string][]string {
+	paths := map[string][]string{}
+	for _, entry := range f.allowedPaths {
+		namespace, path, _ := strings.Cut(entry, "=")
+		paths[namespace] = append(paths[namespace], path)
+	}
+	return paths
 }
 
 func kmsCommand() *cobra.Command {
 	kubernetes, house, f := &clusterFlags{}, &houseFlags{}, &kmsFlags{}
 	c := running(&cobra.Command{
 		Use:   "kms",
-		Short: "Keep Secrets equal to what a KMS has",
-		Long: `kms makes the Secret that a KMSSecret names equal to a path of a KMS, and keeps
-it so. It looks when a KMSSecret changes, and once in each of its intervals.
-While the KMS does not answer all that is asked, the Secret stays as it is.
+		Short: "Sync Secrets from a KMS",
+		Long: `kms syncs each KMSSecret's target Secret from a path in a Lux KMS that accepts
+first-generation ZAP requests. It syncs when a KMSSecret changes and at every
+resync interval. If a read fails, the Secret stays unchanged.
 
-It reads no Secret that nobody granted it: "mintlog kms grant" does that for one
-KMSSecret.`,
+It has no access to Secrets until "mintlog kms grant" grants it for a KMSSecret.`,
 		Example: `  mintlog kms --host kms.kms:9999
   mintlog kms grant --namespace tenant-acme orders`,
 	}, func(_ context.Context, p runtime) ([]part, error) { return f.parts(p, house, kubernetes) }, kubernetes, house, f)
@@ -77,6 +97,7 @@ func (f *kmsFlags) parts(p runtime, house *houseFlags, kubernetes *clusterFlags)
 	}
 	operator, err := kms.New(kms.Options{
 		Client: c.client, Objects: c.objects, Host: f.host, AllowedHosts: f.allowed, Scope: f.scope,
+		AllowedPaths: f.pathsByNamespace(), RequireTLS: f.requireTLS,
 		ServiceAccount: house.namespace + ":" + f.serviceAccount, Log: p.log.With("part", "kms"), Registerer: p.registry,
 	})
 	if err != nil {
@@ -96,13 +117,13 @@ func kmsGrantCommand() *cobra.Command {
 	var f kmsGrantFlags
 	c := &cobra.Command{
 		Use:   "grant NAME",
-		Short: "Let mintlog use the Secrets of one KMSSecret",
-		Long: `grant lays a Role and a RoleBinding that let "mintlog kms" read and write the
-Secret of one KMSSecret, and read the one with its credentials. It runs with
-your rights: you must hold these rights yourself. Deleted with the KMSSecret,
-the grant needs no care; repeat the command when credentialsRef changes.
+		Short: "Grant mintlog access to one KMSSecret's Secrets",
+		Long: `grant applies a Role and a RoleBinding that let "mintlog kms" write a
+KMSSecret's target Secret and read its credentials Secret. You must hold these
+permissions yourself. Both objects are deleted with the KMSSecret. Run the
+command again if credentialsRef changes.
 
-With --print it prints the two for a GitOps repository, and lays nothing.`,
+With --print it prints them for a GitOps repository instead.`,
 		Example: `  mintlog kms grant --namespace tenant-acme orders
   mintlog kms grant --namespace tenant-acme orders --print > orders-grant.yaml`,
 		Args: cobra.ExactArgs(1),
@@ -111,8 +132,8 @@ With --print it prints the two for a GitOps repository, and lays nothing.`,
 	flags := c.Flags()
 	f.kubernetes.bindPerson(flags)
 	flags.VarP(text{&f.namespace, isNamespace}, "namespace", "n", "namespace of the KMSSecret")
-	flags.StringVar(&f.serviceAccount, "service-account", kms.DefaultServiceAccount, `that of "mintlog kms", NAMESPACE:NAME`)
-	flags.BoolVar(&f.print, "print", false, "print the grant as YAML, and lay nothing")
+	flags.StringVar(&f.serviceAccount, "service-account", kms.DefaultServiceAccount, `ServiceAccount of "mintlog kms", as NAMESPACE:NAME`)
+	flags.BoolVar(&f.print, "print", false, "print the grant as YAML instead of applying it")
 	return c
 }
 
@@ -120,10 +141,10 @@ With --print it prints the two for a GitOps repository, and lays nothing.`,
 func (f *kmsGrantFlags) run(ctx context.Context, out io.Writer, name string) error {
 	namespace, account, _ := strings.Cut(f.serviceAccount, ":")
 	if f.namespace == "" {
-		return errors.New("--namespace is needed: that of the KMSSecret")
+		return errors.New("--namespace is required")
 	}
 	if err := errors.Join(isNamespace(namespace), isServiceAccount(account)); err != nil {
-		return fmt.Errorf("--service-account %q: it is NAMESPACE:NAME", f.serviceAccount)
+		return fmt.Errorf("--service-account %q: must be NAMESPACE:NAME", f.serviceAccount)
 	}
 	c, err := f.kubernetes.connect("kms-grant")
 	if err != nil {
@@ -156,7 +177,7 @@ func (f *kmsGrantFlags) run(ctx context.Context, out io.Writer, name string) err
 			_, err = c.objects.Resource(resource).Namespace(f.namespace).Patch(ctx, role.Name, types.ApplyPatchType, manifest, metav1.PatchOptions{FieldManager: "mintlog", Force: new(true)})
 		}
 		if err != nil {
-			return fmt.Errorf("lay the grant, of the %s: %w", grant.resource, err)
+			return fmt.Errorf("apply the grant's %s: %w", grant.resource, err)
 		}
 	}
 	if !f.print {

@@ -40,13 +40,14 @@ import (
 // One operator serves all tests, each of which has a namespace and so a path of its own in the one KMS. Beside it there is
 // a KMS that takes connections and says nothing, one that wants certificates, and one that is not there.
 var (
-	cluster             *sandbox.Sandbox
-	store, mute, secure *wiretest.Server
-	authority           *sandbox.Authority
-	nobody              = "127.0.0.1:1"
-	said                = &output.Buffer{}
-	registry            = prometheus.NewRegistry()
-	meddles             sync.Map // by namespace
+	cluster               *sandbox.Sandbox
+	store, mute, secure   *wiretest.Server
+	defaultPort, stalling *wiretest.Server
+	authority             *sandbox.Authority
+	nobody                = "127.0.0.1:1"
+	said                  = &output.Buffer{}
+	registry              = prometheus.NewRegistry()
+	meddles               sync.Map // by namespace
 )
 
 func TestMain(m *testing.M) {
@@ -105,8 +106,14 @@ func startStores() (err error) {
 	if mute, err = wiretest.Listen(func(s *wiretest.Server) { s.Mute = true }); err != nil {
 		return err
 	}
+	if defaultPort, err = wiretest.Listen(wiretest.OnDefaultPort); err != nil {
+		return err
+	}
+	if stalling, err = wiretest.Listen(); err != nil {
+		return err
+	}
 	store.Meddle(func(r wiretest.Request) *wiretest.Answer {
-		if f, ok := meddles.Load(strings.Split(r.Path, "/")[1]); ok {
+		if f, ok := meddles.Load(strings.Split(r.Path+"/", "/")[1]); ok {
 			return f.(func(wiretest.Request) *wiretest.Answer)(r)
 		}
 		return nil
@@ -137,7 +144,8 @@ func newOperator(ctx context.Context) (*kms.Operator, error) {
 	}
 	return kms.New(kms.Options{
 		Client: kubernetes.NewForConfigOrDie(c), Objects: dynamic.NewForConfigOrDie(c),
-		Host: store.Address, AllowedHosts: []string{mute.Address, secure.Address, nobody}, Scope: "/{namespace}",
+		Host: store.Address, AllowedHosts: []string{mute.Address, secure.Address, defaultPort.Address, stalling.Address, nobody}, Scope: "/{namespace}",
+		AllowedPaths:   map[string][]string{mappedNamespace: {"/", "/tasks", "ci/shared"}, "*": {"teams/{namespace}"}},
 		ServiceAccount: kms.DefaultServiceAccount, Log: slog.New(slog.NewTextHandler(said, nil)), Registerer: registry,
 	})
 }

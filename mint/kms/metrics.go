@@ -16,9 +16,9 @@ type metrics struct {
 
 func (o *Operator) register() {
 	o.metrics = metrics{
-		writes:  prometheus.NewCounter(prometheus.CounterOpts{Name: "mintlog_kms_writes_total", Help: "Secrets that were made or changed."}),
-		secrets: prometheus.NewDesc("mintlog_kms_secrets", "KMSSecrets, by the reason of their condition Ready.", []string{"reason"}, nil),
-		overdue: prometheus.NewDesc("mintlog_kms_overdue_secrets", "KMSSecrets that were last in step more than three of their intervals ago, by the reason of their condition Ready.", []string{"reason"}, nil),
+		writes:  prometheus.NewCounter(prometheus.CounterOpts{Name: "mintlog_kms_writes_total", Help: "Secrets that were created or updated."}),
+		secrets: prometheus.NewDesc("mintlog_kms_secrets", "KMSSecrets, by the reason of their Ready condition.", []string{"reason"}, nil),
+		overdue: prometheus.NewDesc("mintlog_kms_overdue_secrets", "KMSSecrets that were last in sync more than three resync intervals ago, by the reason of their Ready condition.", []string{"reason"}, nil),
 	}
 	o.Registerer.MustRegister(o.metrics.writes, o)
 }

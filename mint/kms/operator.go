@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -35,8 +34,6 @@ const (
 	firstRetry  = 5 * time.Second
 )
 
-const namespaceWord = "{namespace}"
-
 // DefaultServiceAccount is the operator's, where nothing else is said.
 const DefaultServiceAccount = "mintlog:kms"
 
@@ -49,6 +46,12 @@ type Options struct {
 	AllowedHosts   []string // those that they may name, beside Host
 	Scope          string   // a namespace's own path in the KMS; "{namespace}" stands for its name
 	ServiceAccount string   // the operator's own, NAMESPACE:NAME, for its messages
+
+	// AllowedPaths are the paths that a namespace may read in addition to Scope; the key "*" is every namespace. A path may
+	// contain "{namespace}" and includes the paths below it, except "/", which is the root alone.
+	AllowedPaths map[string][]string
+	// RequireTLS refuses KMSSecrets whose credentials hold no certificates.
+	RequireTLS bool
 
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -72,18 +75,17 @@ type host struct {
 	named   chan struct{} // held by the one connection that has a name
 }
 
-// CheckScope is an error where tenants would read each other's secrets.
-func CheckScope(scope string) error {
-	if !strings.Contains(scope, namespaceWord) || !isPath(scope) {
-		return fmt.Errorf("it is no path with %s in it, like /%[1]s", namespaceWord)
-	}
-	return nil
-}
-
 // New prepares an operator.
 func New(o Options) (*Operator, error) {
 	if err := CheckScope(o.Scope); err != nil {
 		return nil, fmt.Errorf("the scope %q: %w", o.Scope, err)
+	}
+	for namespace, paths := range o.AllowedPaths {
+		for _, path := range paths {
+			if err := CheckAllowedPath(namespace, path); err != nil {
+				return nil, fmt.Errorf("the allowed path %q of %q: %w", path, namespace, err)
+			}
+		}
 	}
 	op := &Operator{Options: o, hosts: map[string]*host{"": newHost("")}}
 	for _, written := range append(slices.Clone(o.AllowedHosts), o.Host) {
@@ -104,7 +106,7 @@ func New(o Options) (*Operator, error) {
 		UpdateFunc: func(before, after any) { op.changed(before.(*KMSSecret), after.(*KMSSecret)) },
 	})
 	unseen := func(_ context.Context, _ *cache.Reflector, err error) {
-		o.Log.Warn("cannot watch KMSSecrets; trying again", "reason", apierrors.ReasonForError(err))
+		o.Log.Warn("cannot watch KMSSecrets; retrying", "reason", apierrors.ReasonForError(err))
 	}
 	op.register()
 	return op, errors.Join(err, op.informer.SetTransform(transform), op.informer.SetWatchErrorHandlerWithContext(unseen))
@@ -209,11 +211,11 @@ func (o *Operator) look(ctx context.Context, k *KMSSecret, h *host) error {
 	log := o.Log.With("kmssecret", k.key())
 	var p *problem
 	if err != nil && !errors.As(err, &p) {
-		log.Warn("cannot look after a KMSSecret; trying again", "error", err)
+		log.Warn("cannot reconcile a KMSSecret; retrying", "error", err)
 		return err
 	}
 	if reported := o.report(ctx, k, r, p); reported != nil {
-		log.Warn("cannot write the status of a KMSSecret; trying again", "error", reported)
+		log.Warn("cannot write the status of a KMSSecret; retrying", "error", reported)
 		return reported
 	}
 	return err

@@ -15,6 +15,7 @@ const (
 	reasonNotGranted      = "NotGranted"
 	reasonHostNotAllowed  = "HostNotAllowed"
 	reasonScopeNotAllowed = "ScopeNotAllowed"
+	reasonTLSRequired     = "TLSRequired"
 	reasonUnreachable     = "Unreachable"
 	reasonForbidden       = "Forbidden"
 	reasonNewerProtocol   = "NewerProtocol"
@@ -41,24 +42,25 @@ func because(reason, format string, args ...any) error {
 func unread(h *host, reason string, err error) error {
 	switch {
 	case errors.Is(err, wire.ErrNewer):
-		return because(reasonNewerProtocol, "The KMS at %s speaks a newer protocol than this version of mintlog.\nThe platform's administrators have to update mintlog.", h.address)
+		return because(reasonNewerProtocol, "The KMS at %s uses a later generation of the ZAP protocol. Current Lux KMS requires signed envelopes, which mintlog does not support.\n"+
+			"Use a KMS that accepts first-generation, unsigned requests.", h.address)
 	case errors.Is(err, wire.ErrForbidden):
-		return because(reasonForbidden, "The KMS at %s refuses this client.\nLet it in there, or correct the Secret that credentialsRef names.", h.address)
+		return because(reasonForbidden, "The KMS at %s denied access.\nAuthorize this client in the KMS, or correct the Secret that credentialsRef names.", h.address)
 	case reason == reasonUnreachable:
-		return because(reason, "No connection to the KMS at %s: %v.\nNothing is changed, and it is tried again.", h.address, err)
+		return because(reason, "Cannot connect to the KMS at %s: %v.\nThe Secret is unchanged; mintlog will retry.", h.address, err)
 	}
-	return because(reason, "The KMS at %s did not answer all that was asked: %v.\nNothing is changed, and it is tried again.", h.address, err)
+	return because(reason, "The read from the KMS at %s was incomplete: %v.\nThe Secret is unchanged; mintlog will retry.", h.address, err)
 }
 
 // refused is what an error of kube-apiserver comes to. Its own words are left out: they may quote what a Secret holds.
 func (o *Operator) refused(k *KMSSecret, err error) error {
 	if apierrors.IsForbidden(err) {
-		return because(reasonNotGranted, "mintlog may not use the Secrets that this KMSSecret names. Whoever may grant that, runs:\n%s", o.grantCommand(k))
+		return because(reasonNotGranted, "mintlog has no permission to use this KMSSecret's Secrets. To grant it, run:\n%s", o.grantCommand(k))
 	}
 	if reason := apierrors.ReasonForError(err); reason != "" {
-		return fmt.Errorf("kube-apiserver answered %s", reason)
+		return fmt.Errorf("kube-apiserver returned %s", reason)
 	}
-	return fmt.Errorf("ask kube-apiserver: %w", err)
+	return fmt.Errorf("call kube-apiserver: %w", err)
 }
 
 // grantCommand is what lets the operator use a KMSSecret's Secrets.

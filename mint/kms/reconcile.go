@@ -31,18 +31,19 @@ const FieldManager = "mintlog-kms"
 
 // A result is what a look came to.
 type result struct {
-	keys    int
-	auditID string // of the write; empty: nothing had to be written
+	keys      int
+	auditID   string            // of the write; empty: nothing had to be written
+	encrypted *metav1.Condition // nil if the credentials were not read
 }
 
 // reconcile makes the target equal to the scope:
 //
 //  1. nothing is written from an incomplete read;
-//  2. a key leaves the target only when the KMS says "not found" to a Get of it, or when spec.keys leaves it out;
+//  2. a key leaves the target only when the KMS neither lists it nor finds it, or when spec.keys leaves it out;
 //  3. a target that is absent is made, one that differs is written, one that is not this KMSSecret's is left alone.
 func (o *Operator) reconcile(ctx context.Context, k *KMSSecret, h *host) (result, error) {
 	if h.address == "" {
-		return result{}, because(reasonHostNotAllowed, "The KMS %q is none that the platform's administrators allow.\nCorrect hostAPI, or leave it out.", k.Spec.HostAPI)
+		return result{}, because(reasonHostNotAllowed, "The KMS %q is not an allowed host.\nCorrect hostAPI, or ask a platform administrator to add it to kms.allowedHosts.", k.Spec.HostAPI)
 	}
 	scope, err := o.scope(k)
 	if err != nil {
@@ -52,45 +53,46 @@ func (o *Operator) reconcile(ctx context.Context, k *KMSSecret, h *host) (result
 	if err != nil {
 		return result{}, err
 	}
-	data, err := o.read(ctx, k, h, scope, target.Data)
+	who, err := o.credentials(ctx, k)
 	if err != nil {
 		return result{}, err
 	}
+	if o.RequireTLS && who.TLS == nil {
+		return result{}, because(reasonTLSRequired, "Unencrypted connections to the KMS are not allowed, and the Secret is unchanged.\n%s", howToEnableTLS)
+	}
+	r := result{encrypted: o.encryption(k, h, who)}
+	data, missing, err := read(ctx, k, h, who, scope, target.Data)
+	if err != nil {
+		return r, err
+	}
+	if len(data) > 0 {
+		for _, name := range missing { // a workload may depend on it
+			if last, ok := target.Data[name]; ok {
+				data[name] = last
+			}
+		}
+		r.keys = len(data)
+		r.auditID, err = o.store(ctx, k, h, scope, target, data)
+	}
+	if err == nil && len(missing) > 0 {
+		err = because(reasonKeyMissing, "The KMS does not find %.200s at %s in the environment %s. Missing keys keep their last value, and the others are synced.\nAdd them to the KMS, or correct keys.",
+			strings.Join(missing, ", "), scope.Path, scope.Env)
+	}
+	return r, err
+}
+
+// store writes the target unless it already has this data and the right owners.
+func (o *Operator) store(ctx context.Context, k *KMSSecret, h *host, scope wire.Scope, target *corev1.Secret, data map[string][]byte) (auditID string, err error) {
 	same := maps.EqualFunc(data, target.Data, slices.Equal)
 	owners := ownersOf(k, target.OwnerReferences)
 	switch {
 	case target.UID != "" && same && len(owners) == len(target.OwnerReferences):
-		return result{keys: len(data)}, nil
+		return "", nil
 	case !same && target.Immutable != nil && *target.Immutable:
-		return result{}, because(reasonTargetImmutable, "The Secret %s is immutable, and the KMS has other values.\nDelete the Secret: it is made anew.", target.Name)
+		return "", because(reasonTargetImmutable, "The Secret %s is immutable and differs from the KMS.\nDelete the Secret; mintlog recreates it.", target.Name)
 	}
 	target.Data, target.OwnerReferences = data, owners
-	id, err := o.write(ctx, k, target, h.address, scope)
-	return result{keys: len(data), auditID: id}, err
-}
-
-// scope is where the KMSSecret's values lie. A KMS glues path, environment and name together with slashes and keeps no
-// tenants apart: so a path is the namespace's own or below it, by whole segments, and an environment is one segment.
-func (o *Operator) scope(k *KMSSecret) (wire.Scope, error) {
-	for _, r := range []SecretReference{k.Spec.ManagedSecretReference.SecretReference, k.Spec.Authentication.UniversalAuth.CredentialsRef} {
-		if r.SecretNamespace != "" && r.SecretNamespace != k.Namespace {
-			return wire.Scope{}, because(reasonScopeNotAllowed, "A KMSSecret reads and writes Secrets of its own namespace only.\nLeave secretNamespace out.")
-		}
-	}
-	own := strings.ReplaceAll(o.Scope, namespaceWord, k.Namespace)
-	asked := k.Spec.Authentication.UniversalAuth.SecretsScope
-	scope := wire.Scope{Path: cmp.Or(asked.SecretsPath, own), Env: cmp.Or(asked.EnvSlug, "default")}
-	below := scope.Path == own || strings.HasPrefix(scope.Path, own+"/")
-	if !below || !isPath(scope.Path) || !isPath("/"+scope.Env) || strings.Contains(scope.Env, "/") {
-		return scope, because(reasonScopeNotAllowed, "This namespace may read %s and what is below it, in an environment without a slash.\nCorrect secretsPath and envSlug.", own)
-	}
-	return scope, nil
-}
-
-// isPath reports whether a path begins with a slash and has whole segments, none of which leads elsewhere.
-func isPath(path string) bool {
-	rest, rooted := strings.CutPrefix(path, "/")
-	return rooted && !slices.ContainsFunc(strings.Split(rest, "/"), func(s string) bool { return s == "" || s == "." || s == ".." })
+	return o.write(ctx, k, target, h.address, scope)
 }
 
 // target is the Secret as it stands, or a new one without a UID. It is this KMSSecret's.
@@ -107,31 +109,27 @@ func (o *Operator) target(ctx context.Context, k *KMSSecret) (*corev1.Secret, er
 	case err != nil:
 		return nil, o.refused(k, err)
 	case found.Labels[ManagedByLabel] != ManagedBy || found.Labels[SourceLabel] != k.Name:
-		return nil, because(reasonTargetNotOurs, "The Secret %[1]s is not this KMSSecret's and is left alone. To hand it over:\n"+
+		return nil, because(reasonTargetNotOurs, "The Secret %[1]s is not managed by this KMSSecret and is unchanged. To adopt it, run:\n"+
 			"kubectl label secret %[1]s -n %[2]s --overwrite %[3]s=%[4]s %[5]s=%[6]s", found.Name, k.Namespace, ManagedByLabel, ManagedBy, SourceLabel, k.Name)
 	case found.Type != kind:
-		return nil, because(reasonTypeDiffers, "The Secret %s is of type %s, not %s, and no Secret's type can be changed.\nDelete the Secret: it is made anew.", found.Name, found.Type, kind)
+		return nil, because(reasonTypeDiffers, "The Secret %s is of type %s, not %s, and a Secret's type is immutable.\nDelete the Secret; mintlog recreates it.", found.Name, found.Type, kind)
 	}
 	return found, nil
 }
 
-// read is all that the target should hold. Present is what it holds.
-func (o *Operator) read(ctx context.Context, k *KMSSecret, h *host, scope wire.Scope, present map[string][]byte) (map[string][]byte, error) {
-	who, err := o.credentials(ctx, k)
-	if err != nil {
-		return nil, err
-	}
+// read returns the values that the target should hold, and the listed keys that the KMS lacks. Present is what it holds.
+func read(ctx context.Context, k *KMSSecret, h *host, who wire.Credentials, scope wire.Scope, present map[string][]byte) (data map[string][]byte, missing []string, err error) {
 	if who.NodeID != "" { // a KMS closes the second connection of a name
 		select {
 		case h.named <- struct{}{}:
 			defer func() { <-h.named }()
 		case <-ctx.Done():
-			return nil, unread(h, reasonUnreachable, errors.New("others wait for it too"))
+			return nil, nil, unread(h, reasonUnreachable, errors.New("timed out waiting for other KMSSecrets that set a clientId"))
 		}
 	}
 	c, err := wire.Dial(ctx, h.address, who)
 	if err != nil {
-		return nil, unread(h, reasonUnreachable, err)
+		return nil, nil, unread(h, reasonUnreachable, err)
 	}
 	defer c.Close()
 	if keys := k.Spec.Authentication.UniversalAuth.SecretsScope.Keys; len(keys) > 0 {
@@ -140,15 +138,15 @@ func (o *Operator) read(ctx context.Context, k *KMSSecret, h *host, scope wire.S
 	names, err := c.List(scope)
 	switch {
 	case err != nil:
-		return nil, unread(h, reasonReadIncomplete, err)
+		return nil, nil, unread(h, reasonReadIncomplete, err)
 	case len(names) == 0:
-		return nil, because(reasonScopeEmpty, "The KMS has nothing at %s in the environment %s, and nothing is changed.\nPut a secret there, or correct secretsPath and envSlug.", scope.Path, scope.Env)
+		return nil, nil, because(reasonScopeEmpty, "The KMS has no secrets at %s in the environment %s, and the Secret is unchanged.\nAdd a secret there, or correct secretsPath and envSlug.", scope.Path, scope.Env)
 	}
 	return get(c, h, scope, names, slices.Collect(maps.Keys(present)))
 }
 
-// get is the values of names, all of which must be there, and of more that may be.
-func get(c *wire.Conn, h *host, scope wire.Scope, names, more []string) (map[string][]byte, error) {
+// get returns the values of names and of more, and which of names the KMS lacks.
+func get(c *wire.Conn, h *host, scope wire.Scope, names, more []string) (map[string][]byte, []string, error) {
 	data := map[string][]byte{}
 	var missing []string
 	size := 0
@@ -157,7 +155,7 @@ func get(c *wire.Conn, h *host, scope wire.Scope, names, more []string) (map[str
 			continue
 		}
 		if len(validation.IsConfigMapKey(name)) > 0 {
-			return nil, because(reasonInvalidKey, "The KMS has a secret %.60q, and a Secret's keys have letters, digits, '-', '_' and '.' only.\nRename it there, or name in keys what you want.", name)
+			return nil, nil, because(reasonInvalidKey, "The KMS has a secret %.60q, but a Secret key must consist of letters, digits, '-', '_' and '.'.\nRename it in the KMS, or list the secrets to sync in keys.", name)
 		}
 		value, err := c.Get(scope, name)
 		switch {
@@ -165,19 +163,15 @@ func get(c *wire.Conn, h *host, scope wire.Scope, names, more []string) (map[str
 			missing = append(missing, name)
 		case errors.Is(err, wire.ErrNotFound): // it leaves the target
 		case err != nil:
-			return nil, unread(h, reasonReadIncomplete, err)
+			return nil, nil, unread(h, reasonReadIncomplete, err)
 		default:
 			data[name] = value
 		}
 		if size += len(name) + len(value); size > corev1.MaxSecretSize {
-			return nil, because(reasonTooLarge, "The KMS has more than 1 MiB at %s in the environment %s, which no Secret can hold.\nName in keys what you want.", scope.Path, scope.Env)
+			return nil, nil, because(reasonTooLarge, "The KMS has more than 1 MiB at %s in the environment %s, which exceeds the size limit of a Secret.\nList the secrets to sync in keys.", scope.Path, scope.Env)
 		}
 	}
-	if len(missing) > 0 {
-		return nil, because(reasonKeyMissing, "The KMS does not find %.200s at %s in the environment %s, and nothing is changed.\nPut it there, or correct keys.",
-			strings.Join(missing, ", "), scope.Path, scope.Env)
-	}
-	return data, nil
+	return data, missing, nil
 }
 
 func (o *Operator) credentials(ctx context.Context, k *KMSSecret) (wire.Credentials, error) {
@@ -187,14 +181,14 @@ func (o *Operator) credentials(ctx context.Context, k *KMSSecret) (wire.Credenti
 	}
 	secret, err := o.Client.CoreV1().Secrets(k.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		return wire.Credentials{}, because(reasonUnreachable, "The Secret %s, which credentialsRef names, does not exist.\nMake it, or leave credentialsRef out.", name)
+		return wire.Credentials{}, because(reasonUnreachable, "The Secret %s, which credentialsRef names, does not exist.\nCreate it, or remove credentialsRef.", name)
 	}
 	if err != nil {
 		return wire.Credentials{}, o.refused(k, err)
 	}
 	who, err := wire.ReadCredentials(secret.Data)
 	if err != nil {
-		return who, because(reasonUnreachable, "The Secret %s is no use as credentials: %v.\nCorrect it.", name, err)
+		return who, because(reasonUnreachable, "The Secret %s holds invalid credentials: %v.", name, err)
 	}
 	return who, nil
 }
@@ -226,9 +220,9 @@ func (o *Operator) write(ctx context.Context, k *KMSSecret, secret *corev1.Secre
 		o.metrics.writes.Inc()
 		return auditID, nil
 	case apierrors.IsInvalid(err):
-		return "", because(reasonTypeDiffers, "kube-apiserver takes no Secret of type %s with these keys.\nCorrect secretType, or the names in the KMS.", secret.Type)
+		return "", because(reasonTypeDiffers, "kube-apiserver rejects a Secret of type %s with these keys.\nCorrect secretType, or the names in the KMS.", secret.Type)
 	case apierrors.IsForbidden(err):
-		return "", because(reasonNotGranted, "kube-apiserver refuses the write of the Secret %s: by a quota, by an admission policy, or for want of a right, which this gives:\n%s", secret.Name, o.grantCommand(k))
+		return "", because(reasonNotGranted, "kube-apiserver denied writing the Secret %s because of a quota, an admission policy or a missing permission. To grant the permission, run:\n%s", secret.Name, o.grantCommand(k))
 	}
 	return "", o.refused(k, err)
 }

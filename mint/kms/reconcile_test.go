@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -109,10 +108,10 @@ func TestAnIncompleteReadChangesNothing(t *testing.T) {
 	f("ReadIncomplete", wiretest.Get, "C", wiretest.Mute)
 	f("ReadIncomplete", wiretest.List, "", &wiretest.Answer{Body: `{}`})
 	f("ScopeEmpty", wiretest.List, "", &wiretest.Answer{Body: `{"names":[]}`})
-	f("KeyMissing", wiretest.List, "", &wiretest.Answer{Body: `{"names":["B","ghost"]}`})
 	f("InvalidKey", wiretest.List, "", &wiretest.Answer{Body: `{"names":["B","a b"]}`})
 	f("NewerProtocol", wiretest.List, "", &wiretest.Answer{Body: `{"secrets":[]}`})
 	f("NewerProtocol", wiretest.Get, "B", wiretest.Envelope)
+	assert.Contains(t, n.await("orders", "NewerProtocol"), "requires signed envelopes")
 	f("Forbidden", wiretest.Get, "B", wiretest.Forbidden)
 	large, err := json.Marshal(map[string][]byte{"value": make([]byte, 2<<20)})
 	require.NoError(t, err)
@@ -133,7 +132,7 @@ func TestAKMSThatIsNotAllowedOrNotThereIsToldOf(t *testing.T) {
 		assert.True(t, apierrors.IsNotFound(err), "%v", err)
 	}
 	f("Unreachable", nobody, "connection refused")
-	f("Unreachable", "zap://"+mute.Address, "no answer in time")
+	f("Unreachable", "zap://"+mute.Address, "timed out")
 	f("HostNotAllowed", "127.0.0.1:2", "Correct hostAPI")
 	f("HostNotAllowed", "http://"+store.Address, "Correct hostAPI") // its port is another one's
 }
@@ -278,20 +277,38 @@ func TestAKMSThatWantsCertificatesGetsTheNamespacesOwn(t *testing.T) {
 func TestOneMuteKMSHoldsUpNobodyElse(t *testing.T) {
 	n := newTenant(t)
 	n.put("A", "one")
-	for i := range 5 {
-		n.lay(fmt.Sprintf("mute-%d", i), edit{"hostAPI", mute.Address})
+	n.lay("orders")
+	n.holds("orders", map[string]string{"A": "one"})
+	stalling.Meddle(func(wiretest.Request) *wiretest.Answer { return wiretest.Mute })
+	blocked := []string{"mute-0", "mute-1"} // one for each worker of a KMS
+	for _, name := range blocked {
+		n.lay(name, edit{"hostAPI", stalling.Address})
 	}
-	for i := range 20 {
-		n.lay(fmt.Sprintf("orders-%d", i))
-	}
-	began := time.Now()
-	for i := range 20 {
-		n.holds(fmt.Sprintf("orders-%d", i), map[string]string{"A": "one"})
-	}
-	t.Logf("in step %s after the last was laid", time.Since(began).Round(time.Millisecond))
+	wait.True(n, func() bool { return stalling.Calls() >= len(blocked) }, "both calls are blocked")
+
 	n.put("A", "two")
-	for i := range 20 {
-		n.holds(fmt.Sprintf("orders-%d", i), map[string]string{"A": "two"})
+	n.looked("orders")
+	n.holds("orders", map[string]string{"A": "two"})
+	for _, name := range blocked { // a call that had ended would have been reported
+		assert.NotContains(t, fmt.Sprint(n.get(name).Status.Conditions), "ReadIncomplete", name)
+	}
+}
+
+func TestAMissingKeyDoesNotFreezeTheOthers(t *testing.T) {
+	n := newTenant(t)
+	n.put("A", "one")
+	n.put("B", "two")
+	n.lay("named", edit{keys, []any{"A", "B"}})
+	n.lay("listed")
+	n.await("named", "Synced")
+	n.await("listed", "Synced")
+	store.Set("/"+n.name+"/default", "nested", "B", []byte("listed, but not found"))
+	store.Set("/"+n.name, "default", "B", nil)
+	n.put("A", "rotated")
+	for _, name := range []string{"named", "listed"} {
+		n.looked(name)
+		assert.Contains(t, n.await(name, "KeyMissing"), "does not find B at")
+		n.holds(name, map[string]string{"A": "rotated", "B": "two"})
 	}
 }
 
@@ -304,6 +321,11 @@ func TestTheCRDAndItsPolicyRefuseWhatHasNoMeaning(t *testing.T) {
 	}
 	f("template is not supported", "managedSecretReference.template", object{"data": object{}})
 	f("recursive is not supported", "authentication.universalAuth.secretsScope.recursive", true)
+	f("must be / or a path without a trailing slash", path, "/tasks/")
+	f("must be a name without slashes", environment, "other/prod")
+	f("must be HOST, HOST:PORT", "hostAPI", "ftp://kms")
+	f("must consist of letters", keys, []any{"a b"})
+	f("must be a Secret name", "managedSecretReference.secretName", "Orders")
 	f("one target", "managedKubeSecretReferences", []any{object{}})
 	f("not supported", "tls", object{})
 	f("gives access to the cluster", "managedSecretReference.secretType", "kubernetes.io/service-account-token")
@@ -315,8 +337,8 @@ func TestTheCRDAndItsPolicyRefuseWhatHasNoMeaning(t *testing.T) {
 	require.ErrorContains(t, err, "at most 63 characters")
 
 	n.apply(kmsSecret("orders", edit{"managedSecretReference.secretNamespace", n.name}))
-	f("make another KMSSecret", "managedSecretReference.secretName", "other")
-	f("type never changes", "managedSecretReference.secretType", "example.com/other")
+	f("create another KMSSecret", "managedSecretReference.secretName", "other")
+	f("secretType is immutable", "managedSecretReference.secretType", "example.com/other")
 }
 
 func TestTheManifestOnThePageIsTaken(t *testing.T) {

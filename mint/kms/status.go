@@ -28,7 +28,7 @@ func (o *Operator) report(ctx context.Context, k *KMSSecret, r result, p *proble
 	status.ObservedGeneration, status.ObservedRefresh = k.Generation, k.Annotations[RefreshAnnotation]
 	ready := metav1.Condition{
 		Type: "Ready", Status: metav1.ConditionTrue, Reason: reasonSynced, ObservedGeneration: k.Generation,
-		Message: fmt.Sprintf("The Secret %s has what the KMS has.", k.Spec.ManagedSecretReference.SecretName),
+		Message: fmt.Sprintf("The Secret %s is in sync with the KMS.", k.Spec.ManagedSecretReference.SecretName),
 	}
 	if p != nil {
 		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, p.reason, p.message
@@ -36,8 +36,14 @@ func (o *Operator) report(ctx context.Context, k *KMSSecret, r result, p *proble
 	before := meta.FindStatusCondition(k.Status.Conditions, ready.Type)
 	news := before == nil || before.Reason != ready.Reason || before.Message != ready.Message
 	meta.SetStatusCondition(&status.Conditions, ready)
-	if p == nil {
+	encryptionChanged := r.encrypted != nil && meta.SetStatusCondition(&status.Conditions, *r.encrypted)
+	if r.encrypted == nil {
+		meta.RemoveStatusCondition(&status.Conditions, conditionEncrypted)
+	}
+	if p == nil || r.auditID != "" {
 		status.Keys = r.keys
+	}
+	if p == nil {
 		if news || r.auditID != "" || status.LastSyncTime == nil || time.Since(status.LastSyncTime.Time) > shownSync {
 			now := metav1.Now()
 			status.LastSyncTime = &now
@@ -60,19 +66,23 @@ func (o *Operator) report(ctx context.Context, k *KMSSecret, r result, p *proble
 	case apierrors.IsNotFound(err):
 		return nil // it was deleted meanwhile
 	case err == nil:
-		o.tell(k, ready, news, r)
+		o.tell(k, ready, news, encryptionChanged, r)
 	}
 	return err
 }
 
-func (o *Operator) tell(k *KMSSecret, ready metav1.Condition, news bool, r result) {
+func (o *Operator) tell(k *KMSSecret, ready metav1.Condition, news, encryptionChanged bool, r result) {
 	about := &corev1.ObjectReference{APIVersion: Resource.GroupVersion().String(), Kind: Kind, Namespace: k.Namespace, Name: k.Name, UID: k.UID}
+	if encryptionChanged && r.encrypted.Status == metav1.ConditionFalse && o.impliesTLS(k) {
+		o.recorder.Event(about, corev1.EventTypeWarning, r.encrypted.Reason, r.encrypted.Message)
+	}
+	if news && ready.Status == metav1.ConditionFalse {
+		o.recorder.Event(about, corev1.EventTypeWarning, ready.Reason, ready.Message)
+	}
 	switch {
 	case r.auditID != "":
 		o.recorder.Eventf(about, corev1.EventTypeNormal, "Written", "The Secret %s was written, with %d keys.", k.Spec.ManagedSecretReference.SecretName, r.keys)
 	case news && ready.Status == metav1.ConditionTrue:
 		o.recorder.Event(about, corev1.EventTypeNormal, ready.Reason, ready.Message)
-	case news:
-		o.recorder.Event(about, corev1.EventTypeWarning, ready.Reason, ready.Message)
 	}
 }

@@ -30,7 +30,7 @@ type Credentials struct {
 func ReadCredentials(data map[string][]byte) (Credentials, error) {
 	c := Credentials{NodeID: strings.TrimSpace(string(data[ClientIDKey]))}
 	if len(c.NodeID) > maxNodeID {
-		return c, fmt.Errorf("%s is longer than %d bytes", ClientIDKey, maxNodeID)
+		return c, fmt.Errorf("%s must be at most %d bytes", ClientIDKey, maxNodeID)
 	}
 	certificate, key, authority := data[CertificateKey], data[PrivateKeyKey], data[AuthorityKey]
 	if len(certificate)+len(key)+len(authority) == 0 {
@@ -40,14 +40,14 @@ func ReadCredentials(data map[string][]byte) (Credentials, error) {
 	if len(certificate)+len(key) > 0 {
 		pair, err := tls.X509KeyPair(certificate, key)
 		if err != nil {
-			return c, fmt.Errorf("%s and %s are no pair: %w", CertificateKey, PrivateKeyKey, err)
+			return c, fmt.Errorf("%s and %s must be a key pair: %w", CertificateKey, PrivateKeyKey, err)
 		}
 		c.TLS.Certificates = []tls.Certificate{pair}
 	}
 	if len(authority) > 0 {
 		c.TLS.RootCAs = x509.NewCertPool()
 		if !c.TLS.RootCAs.AppendCertsFromPEM(authority) {
-			return c, fmt.Errorf("%s holds no certificate", AuthorityKey)
+			return c, fmt.Errorf("%s must hold a PEM certificate", AuthorityKey)
 		}
 	}
 	return c, nil
@@ -64,7 +64,7 @@ func Address(written string) (string, error) {
 	}
 	u, err := url.Parse("//" + rest)
 	if err != nil || u.Hostname() == "" || u.User != nil {
-		return "", errors.New("it is no HOST, HOST:PORT or URL")
+		return "", errors.New("must be HOST, HOST:PORT or URL")
 	}
 	port := u.Port()
 	switch scheme {
@@ -72,7 +72,7 @@ func Address(written string) (string, error) {
 		port = defaultPort
 	case "zap":
 	default:
-		return "", errors.New("its scheme is none of zap, http and https")
+		return "", errors.New("the scheme must be zap, http or https")
 	}
 	if port == "" {
 		port = defaultPort

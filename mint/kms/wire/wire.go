@@ -25,16 +25,22 @@ const (
 	dialTimeout  = 5 * time.Second
 	helloTimeout = 5 * time.Second
 	callTimeout  = 10 * time.Second
+
+	// A rejected handshake is retried after pauses that double, for about 3 s in all.
+	handshakeRetries    = 6
+	firstHandshakePause = 50 * time.Millisecond
 )
 
 // What a KMS may answer instead of what was asked for.
 var (
 	ErrNotFound   = errors.New("the KMS has no such secret")
-	ErrForbidden  = errors.New("the KMS refuses this client")
-	ErrNewer      = errors.New("the KMS speaks a newer protocol than this version of mintlog")
-	ErrFailed     = errors.New("the KMS reports an error of its own, which its log tells")
-	ErrUnreadable = errors.New("the answer of the KMS cannot be read")
+	ErrForbidden  = errors.New("the KMS denied access")
+	ErrNewer      = errors.New("the KMS uses a later protocol generation: current Lux KMS requires signed envelopes, which mintlog does not support")
+	ErrFailed     = errors.New("the KMS reported an internal error; see its log")
+	ErrUnreadable = errors.New("the response from the KMS is malformed")
 )
+
+var errClosed = errors.New("the connection was closed without a response")
 
 // A Scope is where secrets lie in a KMS.
 type Scope struct{ Path, Env string }
@@ -48,7 +54,27 @@ type Conn struct {
 }
 
 // Dial connects to the KMS at host:port. The connection lives no longer than ctx.
+//
+// A KMS silently closes a connection whose node ID is in use, and may release the ID only some time after the previous
+// connection has ended. Dial retries such a handshake.
 func Dial(ctx context.Context, address string, who Credentials) (*Conn, error) {
+	for retry := 0; ; retry++ {
+		c, err := dialOnce(ctx, address, who)
+		if who.NodeID == "" || !errors.Is(err, errClosed) {
+			return c, err
+		}
+		if retry == handshakeRetries {
+			return nil, fmt.Errorf("%w; another client may be using the same %s", err, ClientIDKey)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(firstHandshakePause << retry):
+		}
+	}
+}
+
+func dialOnce(ctx context.Context, address string, who Credentials) (*Conn, error) {
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	dial := dialer.DialContext
 	if who.TLS != nil {
@@ -66,7 +92,7 @@ func Dial(ctx context.Context, address string, who Credentials) (*Conn, error) {
 	}
 	if err != nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("greet the KMS: %w", err)
+		return nil, fmt.Errorf("handshake with the KMS: %w", err)
 	}
 	return c, nil
 }
@@ -149,7 +175,7 @@ func (c *Conn) call(op uint16, asked, answer any) error {
 	data = binary.LittleEndian.AppendUint32(data, kindRequest)
 	data, err = c.exchange(callTimeout, append(data, message(op, body)...))
 	if err != nil {
-		return fmt.Errorf("ask the KMS: %w", err)
+		return fmt.Errorf("call the KMS: %w", err)
 	}
 	if len(data) < 8 || binary.LittleEndian.Uint32(data) != c.calls || binary.LittleEndian.Uint32(data[4:]) != kindResponse {
 		return ErrUnreadable
@@ -206,9 +232,9 @@ func plain(err error) error {
 	var operation *net.OpError
 	switch {
 	case errors.As(err, &network) && network.Timeout():
-		return errors.New("no answer in time")
+		return errors.New("timed out")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
-		return errors.New("it closed the connection without an answer")
+		return errClosed
 	case errors.As(err, &operation):
 		return operation.Err
 	}

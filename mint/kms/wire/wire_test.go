@@ -168,7 +168,21 @@ func TestASecondConnectionOfANameIsToldOf(t *testing.T) {
 	require.NoError(t, err)
 	defer first.Close()
 	_, err = Dial(t.Context(), server.Address, Credentials{NodeID: "one"})
-	require.ErrorContains(t, err, "greet the KMS: it closed the connection without an answer")
+	require.ErrorContains(t, err, "another client may be using the same clientId")
+}
+
+func TestDialRetriesUntilItsNodeIDIsReleased(t *testing.T) {
+	server := wiretest.Start(t)
+	first, err := Dial(t.Context(), server.Address, Credentials{NodeID: "one"})
+	require.NoError(t, err)
+	dialed := make(chan error, 1)
+	go func() {
+		_, err := Dial(t.Context(), server.Address, Credentials{NodeID: "one"})
+		dialed <- err
+	}()
+	require.Eventually(t, func() bool { return server.Duplicates() > 0 }, time.Minute, time.Millisecond)
+	require.NoError(t, first.Close())
+	require.NoError(t, <-dialed)
 }
 
 func TestAnAddressIsWhatPeopleWrite(t *testing.T) {

@@ -6,8 +6,10 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"strings"
@@ -59,12 +61,13 @@ type Server struct {
 	listener net.Listener
 	serving  sync.WaitGroup
 
-	mu      sync.Mutex
-	secrets map[string][]byte
-	meddle  func(Request) *Answer
-	calls   int
-	nodes   map[string]bool
-	conns   map[net.Conn]bool
+	mu         sync.Mutex
+	secrets    map[string][]byte
+	meddle     func(Request) *Answer
+	calls      int
+	duplicates int
+	nodes      map[string]bool
+	conns      map[net.Conn]bool
 }
 
 // Start serves on loopback until the test ends.
@@ -78,14 +81,15 @@ func Start(t testing.TB, options ...func(*Server)) *Server {
 
 // Listen serves on loopback until Close.
 func Listen(options ...func(*Server)) (*Server, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	s := &Server{Address: listener.Addr().String(), secrets: map[string][]byte{}, nodes: map[string]bool{}, conns: map[net.Conn]bool{}}
+	s := &Server{Address: "127.0.0.1:0", secrets: map[string][]byte{}, nodes: map[string]bool{}, conns: map[net.Conn]bool{}}
 	for _, option := range options {
 		option(s)
 	}
+	listener, err := net.Listen("tcp", s.Address)
+	if err != nil {
+		return nil, err
+	}
+	s.Address = listener.Addr().String()
 	if s.listener = listener; s.TLS != nil {
 		s.listener = tls.NewListener(listener, s.TLS)
 	}
@@ -125,6 +129,19 @@ func (s *Server) Calls() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.calls
+}
+
+// Duplicates is how many handshakes were rejected because their node ID was in use.
+func (s *Server) Duplicates() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.duplicates
+}
+
+// OnDefaultPort is an option to listen on port 9999, which an http:// or https:// address implies. It picks a random
+// address in Linux's loopback network, so that servers do not collide.
+func OnDefaultPort(s *Server) {
+	s.Address = fmt.Sprintf("127.%d.%d.%d:9999", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
 }
 
 func glue(path, env, name string) string { return path + "/" + env + "/" + name }
@@ -197,6 +214,7 @@ func (s *Server) enter(node string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.nodes == nil || s.nodes[node] {
+		s.duplicates++
 		return false
 	}
 	s.nodes[node] = true
