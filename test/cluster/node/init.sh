@@ -1,0 +1,54 @@
+#!/bin/bash
+# PID 1 of the node: sets up its mounts and network, and starts the servers. It exits when its standard input is closed,
+# and the kernel then removes every process, mount, link and firewall rule of the node.
+set -eu
+[ $$ = 1 ] || { echo "init.sh must be started by isolate.sh" >&2; exit 1; }
+export NODE_IP=10.244.0.1
+
+hostname mintlog-control-plane
+mkdir -p "$STATE"/{lib,etc,etc.work,sysctl,home}
+mount -t tmpfs run /run
+mount --bind "$STATE/lib" /var/lib
+mount --bind "$STATE/log" /var/log
+mount -t overlay etc -o "lowerdir=/etc,upperdir=$STATE/etc,workdir=$STATE/etc.work" /etc
+rm -rf /etc/{hosts,resolv.conf,machine-id,kubernetes,cni}
+: >/etc/resolv.conf
+printf '127.0.0.1 localhost\n%s %s\n' $NODE_IP "$(hostname)" >/etc/hosts
+openssl rand -hex 16 >/etc/machine-id
+
+mount -t sysfs sys /sys
+mount -o remount,bind,ro /sys
+mount -t tmpfs cgroups /sys/fs/cgroup
+for controller in $CONTROLLERS; do
+  mkdir "/sys/fs/cgroup/$controller"
+  mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
+done
+
+# Global sysctls are read-only. kubelet would set six of them; it finds the values it wants in plain files instead.
+for directory in /proc/sys/{vm,kernel,fs}; do
+  mount --bind "$directory" "$directory"
+  mount -o remount,bind,ro "$directory"
+done
+for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
+  kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
+  file=$STATE/sysctl/$(basename "${setting%=*}")
+  echo "${setting#*=}" >"$file"
+  mount --bind "$file" "/proc/sys/${setting%=*}"
+done
+mount --make-rshared /
+
+# There is no default route and no link out. Both sysctls belong to this network namespace.
+ip link set lo up
+ip link add cni0 address 02:00:00:00:00:01 type bridge
+ip addr add $NODE_IP/24 dev cni0
+ip link set cni0 up
+ip route add 10.96.0.0/16 dev cni0
+sysctl -q net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
+
+{
+  status=0
+  bash "$(dirname "$0")/servers.sh" || status=$?
+  echo $status >"$STATE/status"
+} </dev/null &
+cat >/dev/null # bash reaps orphans while it waits
+exit 0
