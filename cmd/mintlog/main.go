@@ -54,6 +54,7 @@ log.`,
 		whoCommand(), verifyCommand(), doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
 	addGroup(root, "Commands that the chart runs:",
 		allCommand(), mintCommand(), accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand())
+	root.AddCommand(certificatesCommand())
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root
