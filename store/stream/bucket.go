@@ -70,6 +70,23 @@ func (b *Bucket) Put(ctx context.Context, key string, value []byte, expectedRevi
 	return revision, err
 }
 
+// EachValue calls visit with every value in the bucket, oldest first. A value that is replaced meanwhile may be visited
+// twice. It needs only the permissions of Get, whereas listing keys would create a consumer.
+func (b *Bucket) EachValue(ctx context.Context, visit func(value []byte)) error {
+	backing, err := b.stream.js.Stream(ctx, bucketStream(b.name))
+	for next := uint64(1); err == nil; {
+		var message *jetstream.RawStreamMsg
+		if message, err = backing.GetMsg(ctx, next, jetstream.WithGetMsgSubject(">")); err == nil {
+			visit(message.Data)
+			next = message.Sequence + 1
+		}
+	}
+	if errors.Is(err, jetstream.ErrMsgNotFound) {
+		return nil
+	}
+	return fmt.Errorf("read the bucket %s: %w", b.name, err)
+}
+
 // change replaces the value under the key by what next makes of it, again and again until nobody else came between. No
 // value, or the same, changes nothing.
 func (b *Bucket) change(ctx context.Context, key string, next func(value []byte) ([]byte, error)) error {
