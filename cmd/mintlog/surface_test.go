@@ -1,0 +1,31 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mintlog/mintlog/test/compat/surface"
+)
+
+func TestReleasedCommandsAndFlagsAreAccepted(t *testing.T) {
+	t.Setenv("KUBECONFIG", "/no/such/file")
+	t.Setenv("KUBERNETES_SERVICE_HOST", "")
+	t.Setenv("MINTLOG_VICTORIALOGS", "")
+	surface.CheckCommands(t, "mintlog", command, func(path []string, flag, value string) bool {
+		// Without a cluster most commands fail, but not because of this flag.
+		err := run(t, append(path, flag+"="+value)...)
+		return err == nil || !strings.Contains(err.Error(), flag)
+	})
+}
+
+func TestReleasedMetricsAreRegistered(t *testing.T) {
+	rows := everyMetric(t)
+	surface.Check(t, "metric", func(item string) bool {
+		name, label, hasLabel := strings.Cut(item, " ")
+		return slices.ContainsFunc(rows, func(row string) bool {
+			cells := strings.Split(row, "|")
+			return cells[1] == " `"+name+"` " && (!hasLabel || strings.Contains(cells[2], "`"+label+"`"))
+		})
+	})
+}
