@@ -151,7 +151,7 @@ func TestWithItsOwnKeyNoPartCanDoAnothersWorkAndNobodyPurgesOrDeletes(t *testing
 	f("$KV.mintlog_evidence.ab", "PROJECTOR")
 	f("$KV.mintlog_gaps.other", append(slices.Clone(ingests), "STREAMS")...)
 	f("$JS.API.STREAM.MSG.GET.KV_mintlog_evidence", "PROJECTOR")
-	f("$JS.API.STREAM.MSG.GET.KV_mintlog_gaps", append(slices.Clone(ingests), "STREAMS", "MINT", "PROJECTOR", "DOCTOR")...)
+	f("$JS.API.STREAM.MSG.GET.KV_mintlog_gaps", everybody...)
 	f("$JS.API.STREAM.MSG.GET.MINTLOG_EVENTS", "STREAMS")
 	f("$JS.API.STREAM.MSG.GET.MINTLOG_INTENTS", "STREAMS", "MINT", "PROJECTOR", "DOCTOR")
 	f("mintlog.stored.a.b.mint.c")
