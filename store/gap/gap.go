@@ -46,6 +46,9 @@ const (
 // Archive begins the source of what VictoriaLogs alone is missing: the stream had it.
 const Archive = "archive:"
 
+// Projector is the source of events that reached the stream but not the projector. The archive may still have them.
+const Projector = "stream:projector-events"
+
 // OfLog reports whether part of an audit log is missing, and not only of the archive.
 func (g Gap) OfLog() bool { return !strings.HasPrefix(g.Source, Archive) }
 

@@ -74,7 +74,7 @@ func (s *Stream) readBatch(ctx context.Context, read func(jetstream.Stream) (*je
 func (s *Stream) AppendBatch(ctx context.Context, value []byte, last uint64) (sequence uint64, err error) {
 	reader, err := s.lookUpConsumer(ctx, ArchiverBatches)
 	if err != nil {
-		return 0, fmt.Errorf("look how many batches wait: %w", err)
+		return 0, fmt.Errorf("count pending batches: %w", err)
 	}
 	if is := reader.CachedInfo(); is.NumPending+uint64(is.NumAckPending) >= maxWaiting {
 		return 0, fmt.Errorf("%w: %d batches wait for VictoriaLogs", ErrFull, maxWaiting)

@@ -112,7 +112,7 @@ const changeTries = 100
 func (b *Bucket) use(ctx context.Context, do func(jetstream.KeyValue) error) error {
 	known := b.known.Load()
 	if known == nil {
-		found, err := b.stream.js.KeyValue(ctx, b.name)
+		found, err := b.open(ctx)
 		if err != nil {
 			return fmt.Errorf("open the bucket %s: %w", b.name, err)
 		}
@@ -123,6 +123,18 @@ func (b *Bucket) use(ctx context.Context, do func(jetstream.KeyValue) error) err
 		return fmt.Errorf("use the bucket %s: %w", b.name, err)
 	}
 	return nil
+}
+
+func (b *Bucket) open(ctx context.Context) (jetstream.KeyValue, error) {
+	bucket, err := b.stream.js.KeyValue(ctx, b.name)
+	if err != nil {
+		return nil, err
+	}
+	status, err := bucket.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return bucket, checkFormat(status.Metadata())
 }
 
 // bucketConfig is that of a key-value bucket but for AllowDirect, which would let any replica answer, also one that

@@ -173,9 +173,9 @@ func (s *Stream) decode(consumer Consumer, raw jetstream.Msg) (*Message, bool) {
 		return m, true
 	}
 	s.metrics.undecodable.WithLabelValues(string(consumer)).Inc()
-	s.log.Error("a message is no event and is set aside", "consumer", string(consumer), "sequence", m.Sequence, "bytes", len(raw.Data()))
+	s.log.Error("skipping a message that is not an event", "consumer", string(consumer), "sequence", m.Sequence, "bytes", len(raw.Data()))
 	if err := raw.TermWithReason("not an event"); err != nil {
-		s.log.Warn("set a message aside", "consumer", string(consumer), "sequence", m.Sequence, "error", err)
+		s.log.Warn("cannot skip a message", "consumer", string(consumer), "sequence", m.Sequence, "error", err)
 	}
 	return nil, false
 }

@@ -121,18 +121,21 @@ func (s *Stream) ensure(ctx context.Context) error {
 	s.lookup.Lock()
 	defer s.lookup.Unlock()
 	var toOpen []jetstream.StreamConfig
+	replicas := 1
 	for _, c := range s.streamConfigs() {
-		isShut, err := s.ensureStream(ctx, c)
+		c.Replicas = max(c.Replicas, replicas) // where limits are kept, a new stream is replicated like the existing ones
+		isShut, err := s.ensureStream(ctx, &c)
 		if err != nil {
-			return fmt.Errorf("look after stream %s: %w", c.Name, err)
+			return fmt.Errorf("reconcile stream %s: %w", c.Name, err)
 		}
+		replicas = c.Replicas
 		if isShut {
 			toOpen = append(toOpen, c)
 		}
 	}
 	for consumer := range readings {
 		if err := s.ensureConsumer(ctx, consumer); err != nil {
-			return fmt.Errorf("look after consumer %s: %w", consumer, err)
+			return fmt.Errorf("reconcile consumer %s: %w", consumer, err)
 		}
 	}
 	for _, c := range toOpen {
@@ -153,7 +156,7 @@ func (s *Stream) ensureAtStart(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil || !isBusy(err) || time.Now().After(deadline) {
 			return err
 		}
-		s.log.Warn("the stream is not ready; trying again", "error", err)
+		s.log.Warn("the stream is not ready; retrying", "error", s.withRequirement(err))
 		pause(ctx, attempt)
 	}
 }
@@ -173,12 +176,13 @@ func isBusy(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, nats.ErrNoResponders)
 }
 
-func (s *Stream) ensureStream(ctx context.Context, c jetstream.StreamConfig) (isShut bool, err error) {
+func (s *Stream) ensureStream(ctx context.Context, c *jetstream.StreamConfig) (isShut bool, err error) {
+	c.Metadata = s.metadata()
 	stream, err := s.js.Stream(ctx, c.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		first := c
+		first := *c
 		if c.Retention == jetstream.InterestPolicy {
-			first = shut(c)
+			first = shut(*c)
 		}
 		stream, err = s.js.CreateStream(ctx, first)
 	}
@@ -186,9 +190,17 @@ func (s *Stream) ensureStream(ctx context.Context, c jetstream.StreamConfig) (is
 		return false, err
 	}
 	is := stream.CachedInfo()
+	if err := checkFormat(is.Config.Metadata); err != nil {
+		return false, err
+	}
 	s.compare(c.Name, object{is.Created, is.State.LastSeq})
-	if isShut = slices.Equal(is.Config.Subjects, shut(c).Subjects); !isShut && !s.created {
-		_, err = s.js.UpdateStream(ctx, c)
+	if s.options.Existing || s.options.KeepLimits {
+		c.MaxBytes, c.Replicas = is.Config.MaxBytes, is.Config.Replicas
+	}
+	// An older release or a fallback manager may have reconfigured the stream since this process started.
+	outdated := !s.created || is.Config.Metadata[managerKey] != configuredManager && !s.options.Existing
+	if isShut = slices.Equal(is.Config.Subjects, shut(*c).Subjects); !isShut && outdated {
+		_, err = s.js.UpdateStream(ctx, *c)
 	}
 	return isShut, err
 }
@@ -203,6 +215,11 @@ func (s *Stream) ensureConsumer(ctx context.Context, consumer Consumer) error {
 	reading := readings[consumer]
 	found, err := s.lookUpConsumer(ctx, consumer)
 	if missing := errors.Is(err, jetstream.ErrConsumerNotFound); missing || err == nil && !s.created {
+		if missing {
+			if err := s.recordLostConsumer(ctx, consumer); err != nil {
+				return err
+			}
+		}
 		var made jetstream.Consumer
 		made, err = s.js.CreateOrUpdateConsumer(ctx, streamNames[reading.of], jetstream.ConsumerConfig{
 			Durable:       string(consumer),
@@ -211,6 +228,7 @@ func (s *Stream) ensureConsumer(ctx context.Context, consumer Consumer) error {
 			AckWait:       reading.ackWait,
 			MaxDeliver:    -1,
 			MaxAckPending: reading.inHand,
+			Metadata:      s.metadata(),
 		})
 		if missing { // of one that was there a server that has started again says another time
 			found = made
@@ -223,7 +241,11 @@ func (s *Stream) ensureConsumer(ctx context.Context, consumer Consumer) error {
 }
 
 func (s *Stream) lookUpConsumer(ctx context.Context, consumer Consumer) (jetstream.Consumer, error) {
-	return s.js.Consumer(ctx, streamNames[readings[consumer].of], string(consumer))
+	found, err := s.js.Consumer(ctx, streamNames[readings[consumer].of], string(consumer))
+	if err != nil {
+		return nil, err
+	}
+	return found, checkFormat(found.CachedInfo().Config.Metadata)
 }
 
 // An object is a stream, a consumer or a bucket as it was seen.
@@ -238,7 +260,7 @@ func (s *Stream) compare(name string, is object) {
 	was, known := s.seen[name]
 	s.seen[name] = is
 	if known && (!is.created.Equal(was.created) || is.last < was.last) {
-		s.log.Error("part of the stream was lost; replay the audit log to fill it, and see that its server syncs every write", "object", name)
+		s.log.Error("part of the stream was lost; run mintlog replay, and check that NATS has sync_interval: always", "object", name)
 		s.metrics.recreated.WithLabelValues(name).Inc()
 	}
 }
@@ -256,6 +278,9 @@ func (s *Stream) redeliver(ctx context.Context) error {
 
 // reset makes the consumer start again behind the last message below which all are acknowledged.
 func (s *Stream) reset(ctx context.Context, consumer Consumer) error {
+	if limitation := s.ServerLimitation(); limitation != "" {
+		return fmt.Errorf("restart the NATS server that leads consumer %s: %s", consumer, limitation)
+	}
 	if _, err := s.js.ResetConsumer(ctx, streamNames[readings[consumer].of], string(consumer)); err != nil {
 		return fmt.Errorf("reset consumer %s: %w", consumer, err)
 	}

@@ -67,7 +67,7 @@ func (s *Stream) RecordGap(ctx context.Context, g gap.Gap) error {
 		if !g.From.IsZero() {
 			bounds = append(bounds, "from", g.From)
 		}
-		s.log.Error("part of an audit log is missing; a replay of the archive may bring what was in it", bounds...)
+		s.log.Error("part of an audit log is missing; mintlog replay may recover it", bounds...)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (s *Stream) FollowGaps(ctx context.Context, changed func([]gap.Gap)) error 
 			return nil
 		case err != nil:
 			if ctx.Err() == nil && !reported {
-				s.log.Warn("reading the gaps; what was known last holds", "error", err)
+				s.log.Warn("cannot read the gaps; using the last known list", "error", err)
 				reported = true
 			}
 		case first || revision != seen:
@@ -159,7 +159,7 @@ func (s *Stream) parseGaps(value []byte) []gap.Gap {
 			g, err = g.Kept() // whoever may record gaps wrote it
 		}
 		if err != nil {
-			s.log.Error("a gap is not readable and will be forgotten", "error", err)
+			s.log.Error("dropping an unreadable gap", "error", err)
 			continue
 		}
 		list = append(list, g)

@@ -15,6 +15,9 @@ func (s *Stream) LastHeartbeat(ctx context.Context) (time.Time, error) {
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return time.Time{}, fmt.Errorf("read the heartbeat: %w", err)
 	}
+	if last, err := s.format1Heartbeat(ctx); err != nil || last.After(beatAt(value)) {
+		return last, err
+	}
 	return beatAt(value), nil
 }
 
@@ -26,7 +29,7 @@ func (s *Stream) Beat(ctx context.Context, now time.Time) error {
 		}
 		return now.AppendFormat(nil, time.RFC3339Nano), nil
 	}); err != nil {
-		return fmt.Errorf("note the heartbeat: %w", err)
+		return fmt.Errorf("record the heartbeat: %w", err)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (s *Stream) Inspect(ctx context.Context) ([]StreamState, []ConsumerState, e
 	for _, c := range s.streamConfigs() {
 		state, err := s.inspectStream(ctx, c.Name)
 		if err != nil {
-			return nil, nil, fmt.Errorf("look at the stream %s: %w", c.Name, err)
+			return nil, nil, fmt.Errorf("inspect the stream %s: %w", c.Name, err)
 		}
 		streams = append(streams, state)
 	}
@@ -56,7 +56,7 @@ func (s *Stream) Inspect(ctx context.Context) ([]StreamState, []ConsumerState, e
 		case errors.Is(err, jetstream.ErrConsumerNotFound) || errors.Is(err, jetstream.ErrStreamNotFound):
 			state.Missing = true
 		case err != nil:
-			return nil, nil, fmt.Errorf("look at the consumer %s: %w", name, err)
+			return nil, nil, fmt.Errorf("inspect the consumer %s: %w", name, err)
 		default:
 			is := c.CachedInfo()
 			state.Pending, state.Unsettled, state.Readers = is.NumPending, is.NumAckPending, is.NumWaiting
@@ -119,7 +119,7 @@ func (s *Stream) last(ctx context.Context, k kind, subject string) (*event.Event
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look at the stream %s: %w", streamNames[k], err)
+		return nil, fmt.Errorf("inspect the stream %s: %w", streamNames[k], err)
 	}
 	message, err := is.GetLastMsgForSubject(ctx, subject)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {

@@ -214,7 +214,7 @@ func (s *Stream) failure(k kind, err error) error {
 		s.metrics.tooLarge.Inc()
 		return fmt.Errorf("publish to %s: %w: %s", streamNames[k], err, wantedPayload)
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
-		err = fmt.Errorf("%w: the part that makes the streams has to run", err)
+		err = fmt.Errorf("%w: mintlog streams must be running", err)
 	}
 	s.metrics.failed.Inc()
 	return fmt.Errorf("publish to %s: %w", streamNames[k], s.explain(err))

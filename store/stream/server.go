@@ -28,6 +28,10 @@ type embedded struct {
 	server *server.Server // guarded by mutex
 }
 
+// unlimitedStore is the embedded server's storage limit. Each stream has its own limit; one for their sum would only keep
+// the server from opening a directory in which another release, or other flags, created more or larger streams.
+const unlimitedStore = 1 << 60
+
 // startTimeout is how long an embedded server may take to read its store.
 const startTimeout = 2 * time.Minute
 
@@ -35,11 +39,11 @@ const startTimeout = 2 * time.Minute
 // reserve and use together, in bytes.
 func startEmbedded(directory string, maxStore int64, log *slog.Logger) (*embedded, error) {
 	if err := os.MkdirAll(directory, 0o700); err != nil {
-		return nil, fmt.Errorf("make the stream directory: %w", err)
+		return nil, withOwnerAdvice(fmt.Errorf("create the stream directory: %w", err), directory)
 	}
 	lock, err := lockDirectory(directory)
 	if err != nil {
-		return nil, err
+		return nil, withOwnerAdvice(err, directory)
 	}
 	e := &embedded{log: log, lock: lock, options: server.Options{
 		ServerName:         "mintlog",
@@ -69,7 +73,7 @@ func (e *embedded) start() error {
 	s.SetLoggerV2(serverLog{e.log}, false, false, false)
 	s.Start()
 	if !s.ReadyForConnections(startTimeout) || !s.JetStreamEnabled() {
-		return errors.New("the embedded server did not start; its log says why")
+		return errors.New("the embedded server did not start; see the log")
 	}
 	return nil
 }
@@ -96,9 +100,9 @@ func (e *embedded) revive() error {
 	probe := filepath.Join(e.options.StoreDir, "probe")
 	err := os.WriteFile(probe, make([]byte, 1<<20), 0o600)
 	if err = errors.Join(err, os.Remove(probe)); err != nil {
-		return fmt.Errorf("the stream takes nothing until its disk does: %s: %w", health.Error, err)
+		return fmt.Errorf("the stream's disk is not writable: %s: %w", health.Error, err)
 	}
-	e.log.Warn("the stream's disk can be written again; its server is started anew", "before", health.Error)
+	e.log.Warn("the stream's disk is writable again; restarting the embedded server", "before", health.Error)
 	e.shutDown()
 	return e.start()
 }
@@ -108,6 +112,20 @@ func (e *embedded) shutDown() {
 		s.Shutdown()
 		s.WaitForShutdown()
 	}
+}
+
+// withOwnerAdvice explains a permission error, which usually means that the pod's user has changed.
+func withOwnerAdvice(err error, directory string) error {
+	if !errors.Is(err, os.ErrPermission) {
+		return err
+	}
+	for path := directory; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, statErr := os.Stat(path); statErr == nil {
+			return fmt.Errorf("%w: %s belongs to uid %d and mintlog runs as uid %d; run mintlog as the user that wrote the state (chart value all.runAsUser or ingest.files.runAsUser), or run 'chown -R %d %s' on the volume",
+				err, path, info.Sys().(*syscall.Stat_t).Uid, os.Getuid(), os.Getuid(), filepath.Dir(directory))
+		}
+	}
+	return err
 }
 
 func lockDirectory(directory string) (*os.File, error) {

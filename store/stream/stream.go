@@ -44,6 +44,13 @@ type Options struct {
 	// is not there yet, nothing is created, and nothing is looked after. Publish and Fetch fail until others have created
 	// streams and consumers.
 	Existing bool
+	// ManageIfUnmanaged, with Existing, creates and maintains the streams after all if no process without Existing has
+	// done so and the server permits it. Streams that exist keep their sizes and replicas.
+	ManageIfUnmanaged bool
+	// KeepLimits leaves the sizes and replicas of existing streams as they are, whatever these options say.
+	KeepLimits bool
+	// Domain is the JetStream domain of an external server that is reached through a leaf node.
+	Domain string
 
 	Log        *slog.Logger          // nil: slog.Default()
 	Registerer prometheus.Registerer // nil: metrics are not registered
@@ -63,6 +70,7 @@ type Stream struct {
 	seen    map[string]object // streams, consumers and buckets as they were at the last look, by name
 
 	evidence, gaps Bucket
+	acknowledged   sync.Map // by Consumer, the time.Time before which it had acknowledged every stored message
 
 	complaints   sync.Mutex
 	complaint    error     // guarded by complaints: what went wrong last on the way to the server
@@ -93,6 +101,8 @@ func Open(ctx context.Context, o Options) (*Stream, error) {
 	s.stop = stop
 	if !o.Existing {
 		s.done.Go(func() { s.watch(background) })
+	} else if o.ManageIfUnmanaged {
+		s.done.Go(func() { s.manageIfUnmanaged(background, fallbackDelay) })
 	}
 	return s, nil
 }
@@ -102,17 +112,26 @@ func (s *Stream) open(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if s.js, err = jetstream.New(s.conn, jetstream.WithPublishAsyncTimeout(publishTimeout), jetstream.WithDefaultTimeout(requestTimeout)); err != nil {
+	timeouts := []jetstream.JetStreamOpt{jetstream.WithPublishAsyncTimeout(publishTimeout), jetstream.WithDefaultTimeout(requestTimeout)}
+	if s.options.Domain == "" {
+		s.js, err = jetstream.New(s.conn, timeouts...)
+	} else {
+		s.js, err = jetstream.NewWithDomain(s.conn, s.options.Domain, timeouts...)
+	}
+	if err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
 	if s.options.Existing {
 		return nil
 	}
 	if is := s.conn.MaxPayload(); is < maxPayload {
-		return fmt.Errorf("the stream's server takes no message over %d bytes: %s", is, wantedPayload)
+		return fmt.Errorf("the NATS server rejects messages over %d bytes: %s", is, wantedPayload)
+	}
+	if limitation := s.ServerLimitation(); limitation != "" {
+		s.log.Warn(limitation)
 	}
 	if err := s.ensureAtStart(ctx); err != nil {
-		return err
+		return s.withRequirement(err)
 	}
 	if s.embedded != nil {
 		return s.redeliver(ctx)
@@ -131,11 +150,11 @@ func (s *Stream) connect() error {
 		nats.IgnoreAuthErrorAbort(), // who is refused today may have been let in again tomorrow
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { s.complain(err) }),
 		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) { s.complain(err) }),
-		nats.ReconnectHandler(func(*nats.Conn) { s.log.Info("connection to the stream is back") }),
+		nats.ReconnectHandler(func(*nats.Conn) { s.log.Info("reconnected to the stream") }),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { s.complain(err) }),
 	}
 	if s.options.URL == "" {
-		e, err := startEmbedded(s.options.Directory, s.options.MaxBytes+4*sideBytes+s.options.EvidenceBytes+gapsBytes, s.log)
+		e, err := startEmbedded(s.options.Directory, unlimitedStore, s.log)
 		if err != nil {
 			return err
 		}

@@ -27,14 +27,7 @@ func (s *Stream) watch(ctx context.Context) {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
-		for consumer := range readings {
-			if err := s.check(ctx, consumer, last); err != nil && ctx.Err() == nil {
-				s.log.Warn("looking after the stream", "consumer", string(consumer), "error", err)
-			}
-		}
-		if err := s.measure(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("measuring the streams", "error", err)
-		}
+		s.checkAll(ctx, last)
 		select {
 		case <-ctx.Done():
 			return
@@ -42,12 +35,24 @@ func (s *Stream) watch(ctx context.Context) {
 		}
 		if s.embedded != nil {
 			if err := s.embedded.revive(); err != nil {
-				s.log.Error("looking after the stream's server", "error", err)
+				s.log.Error("cannot restart the embedded server", "error", err)
 			}
 		}
 		if err := s.ensure(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("looking after the stream", "error", err)
+			s.log.Warn("cannot reconcile the streams", "error", err)
 		}
+	}
+}
+
+// checkAll checks every consumer and updates the gauges.
+func (s *Stream) checkAll(ctx context.Context, last map[Consumer]progress) {
+	for consumer := range readings {
+		if err := s.check(ctx, consumer, last); err != nil && ctx.Err() == nil {
+			s.log.Warn("cannot check a consumer", "consumer", string(consumer), "error", err)
+		}
+	}
+	if err := s.measure(ctx); err != nil && ctx.Err() == nil {
+		s.log.Warn("cannot measure the streams", "error", err)
 	}
 }
 
@@ -59,14 +64,15 @@ func (s *Stream) check(ctx context.Context, consumer Consumer, last map[Consumer
 	info := c.CachedInfo()
 	s.metrics.pending.WithLabelValues(string(consumer)).Set(float64(info.NumPending) + float64(info.NumAckPending))
 	if lag, err := s.lag(ctx, consumer, info); err != nil {
-		s.log.Warn("measuring how far behind a consumer is", "consumer", string(consumer), "error", err)
+		s.log.Warn("cannot measure consumer lag", "consumer", string(consumer), "error", err)
 	} else {
 		s.metrics.lag.WithLabelValues(string(consumer)).Set(lag.Seconds())
+		s.acknowledged.Store(consumer, time.Now().Add(-lag))
 	}
 	before := last[consumer]
 	archived, err := s.discarded(ctx, consumer, info, before.archived)
 	if err != nil {
-		s.log.Warn("looking for what was discarded before it was archived", "consumer", string(consumer), "error", err)
+		s.log.Warn("cannot check for events discarded before archiving", "consumer", string(consumer), "error", err)
 	}
 	now := progress{
 		archived:  archived,
@@ -78,7 +84,7 @@ func (s *Stream) check(ctx context.Context, consumer Consumer, last map[Consumer
 		return nil
 	}
 	s.metrics.stalled.WithLabelValues(string(consumer)).Inc()
-	s.log.Error("messages wait and the consumer hands out none; it is reset", "consumer", string(consumer), "pending", info.NumPending)
+	s.log.Error("resetting a stalled consumer", "consumer", string(consumer), "pending", info.NumPending)
 	return s.reset(ctx, consumer)
 }
 
