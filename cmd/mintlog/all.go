@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,49 +26,49 @@ type allFlags struct {
 	received   bool // audit events are sent to this process
 	project    projectFlags
 	archive    archiveFlags
+	keyFile    string
+	flags      *pflag.FlagSet
 }
 
 func allCommand() *cobra.Command {
 	f := &allFlags{receive: webhookFlags{prefix: "webhook-"}, identities: map[string]*clusterFlags{}}
-	c := running(&cobra.Command{
+	return running(&cobra.Command{
 		Use:   "all",
-		Short: "Run every part in one process, with the stream embedded",
-		Long: `all runs every part in one process, around an embedded stream that listens
-nowhere. SIGTERM drains; a second start with the same --state carries on where
-the first was.
+		Short: "Run all components in one process, with an embedded stream",
+		Long: `all runs every component in one process, with an embedded NATS stream that opens
+no port. SIGTERM shuts it down gracefully, and a restart with the same --state
+resumes where it stopped.
 
-It needs --tls-cert-file, --tls-private-key-file, and the audit log: its files
-(--audit-log), or what kube-apiservers' webhooks send (--webhook-client-ca-file;
-see mintlog ingest webhook --help), or both. Without --victorialogs each account
-shows its last ten operations, and older ones are kept nowhere.
+It requires --tls-cert-file, --tls-private-key-file and an audit source: log
+files (--audit-log), the audit webhook (--webhook-client-ca-file; see mintlog
+ingest webhook --help), or both. Without --victorialogs, only the last ten
+operations of each account are kept.
 
-Each part has an identity of its own if it is given its own kubeconfig. Name all
-of them in --own-user, as the audit log does: a write by anybody else is shown
-as a password changed by hand.`,
+Each component can use its own kubeconfig. List all of their usernames in
+--own-user: a Secret write by any other user is reported as out of band.`,
 		Example: `  mintlog all --audit-log /var/log/audit/kube/audit.log --victorialogs http://victoria-logs:9428 \
     --tls-cert-file tls.crt --tls-private-key-file tls.key`,
 	}, f.parts, f)
-	c.PreRun = func(c *cobra.Command, _ []string) {
-		c.Flags().Visit(func(flag *pflag.Flag) { f.received = f.received || strings.HasPrefix(flag.Name, f.receive.prefix) })
-		if !c.Flags().Changed("webhook-set-aside") {
-			f.receive.setAside = filepath.Join(f.where.state, "set-aside")
-		}
-	}
-	return c
 }
 
 func (f *allFlags) bind(flags *pflag.FlagSet) {
+	f.flags = flags
 	for _, g := range []flagGroup{&f.kubernetes, &f.where, &f.house, &f.limits, &f.mint, &f.accounts, &f.ingest, &f.receive, &f.project, &f.archive} {
 		g.bind(flags)
 	}
 	f.where.bindState(flags)
+	flags.StringVar(&f.keyFile, "key-file", "", "file with the private key that signs archived rows; default: archive.key in --state")
 	for _, part := range []string{"mint", "accounts", "projector"} {
 		f.identities[part] = &clusterFlags{}
-		flags.Var(text{&f.identities[part].kubeconfig, isFile}, part+"-kubeconfig", "kubeconfig of its own for the part "+part)
+		flags.Var(text{&f.identities[part].kubeconfig, isFile}, part+"-kubeconfig", "kubeconfig of the "+part+" component; default: --kubeconfig")
 	}
 }
 
 func (f *allFlags) validate() error {
+	f.flags.Visit(func(flag *pflag.Flag) { f.received = f.received || strings.HasPrefix(flag.Name, f.receive.prefix) })
+	if !f.flags.Changed("webhook-set-aside") {
+		f.receive.setAside = filepath.Join(f.where.state, "set-aside")
+	}
 	err := errors.Join(f.where.validate(), f.mint.validate(), f.project.validate(), f.archive.validate())
 	if f.received {
 		err = errors.Join(err, f.receive.validate())
@@ -76,9 +77,9 @@ func (f *allFlags) validate() error {
 	case followed:
 		err = errors.Join(err, f.ingest.validate())
 	case !f.received:
-		err = errors.Join(err, errors.New("--audit-log or --webhook-client-ca-file is needed: the names in every history come from the audit log"))
+		err = errors.Join(err, errors.New("--audit-log or --webhook-client-ca-file is required: changes are attributed from the audit log"))
 	case f.mint.attribution != eventual:
-		err = errors.Join(err, fmt.Errorf("--attribution=%s: it needs --audit-log, for kube-apiserver's webhook sends events in batches, too late for it", f.mint.attribution))
+		err = errors.Join(err, fmt.Errorf("--attribution=%s: requires --audit-log, because the audit webhook delivers events too late", f.mint.attribution))
 	}
 	return err
 }
@@ -109,10 +110,10 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 	}
 	add(f.project.parts(p, s, &f.house, f.as("projector")))
 	if f.archive.url == "" {
-		p.log.Info("nothing is archived: --victorialogs is not given")
+		p.log.Info("archiving is disabled: --victorialogs is not set")
 		add(unarchived(s), nil)
 	} else {
-		add(f.archive.parts(p, s, filepath.Join(f.where.state, "archive.key")))
+		add(f.archive.parts(p, s, cmp.Or(f.keyFile, filepath.Join(f.where.state, "archive.key"))))
 	}
 	return all, err
 }

@@ -34,7 +34,7 @@ func (t text) Type() string   { return "string" }
 // oneOf wants one of some words.
 func oneOf(words ...string) func(string) error {
 	return func(given string) error {
-		return unless(slices.Contains(words, given), "it is "+strings.Join(words, " or "))
+		return unless(slices.Contains(words, given), "must be "+strings.Join(words, " or "))
 	}
 }
 
@@ -52,7 +52,7 @@ type span struct {
 
 func (s span) Set(given string) (err error) {
 	if *s.value, err = time.ParseDuration(given); err == nil && *s.value < s.least {
-		err = fmt.Errorf("it is at least %s", s.least)
+		err = fmt.Errorf("must be at least %s", s.least)
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func unless(right bool, is string) error {
 }
 
 func notEmpty(given string) error {
-	return unless(given != "", "it is empty: leave it away to ask about all")
+	return unless(given != "", "must not be empty; omit the flag to select all")
 }
 
 // isAddress wants host:port, or :port for all addresses. Empty is nowhere.
@@ -77,20 +77,20 @@ func isAddress(given string) error {
 	if err == nil {
 		_, err = strconv.ParseUint(port, 10, 16)
 	}
-	return unless(given == "" || err == nil, "it is an address like :9404 or 127.0.0.1:9404")
+	return unless(given == "" || err == nil, "must be an address such as :9404 or 127.0.0.1:9404")
 }
 
 // isHost wants an IP address, or a name that may resolve to one.
 func isHost(given string) error {
-	return unless(net.ParseIP(given) != nil || len(validation.IsDNS1123Subdomain(given)) == 0, "it is an IP address of this machine, like 0.0.0.0")
+	return unless(net.ParseIP(given) != nil || len(validation.IsDNS1123Subdomain(given)) == 0, "must be an IP address of this machine, such as 0.0.0.0")
 }
 
 func isNamespace(given string) error {
-	return unless(len(validation.IsDNS1123Label(given)) == 0, "it is the name of a namespace")
+	return unless(len(validation.IsDNS1123Label(given)) == 0, "must be the name of a namespace")
 }
 
 func isServiceAccount(given string) error {
-	return unless(len(validation.IsDNS1123Subdomain(given)) == 0, "it is the name of a ServiceAccount")
+	return unless(len(validation.IsDNS1123Subdomain(given)) == 0, "must be the name of a ServiceAccount")
 }
 
 // isFile wants a file that can be read, or none.
@@ -104,7 +104,7 @@ func isFile(path string) error {
 	}
 	defer file.Close()
 	is, err := file.Stat()
-	return unless(err == nil && !is.IsDir(), "it is a file")
+	return unless(err == nil && !is.IsDir(), "must be a file")
 }
 
 // isFolder wants a directory, or the name of one that can be made.
@@ -112,10 +112,10 @@ func isFolder(path string) error {
 	for at := filepath.Clean(path); ; at = filepath.Dir(at) {
 		is, err := os.Stat(at)
 		if err == nil || at == filepath.Dir(at) {
-			return unless(err != nil || is.IsDir(), "it is a directory")
+			return unless(err != nil || is.IsDir(), "must be a directory")
 		}
 		if errors.Is(err, syscall.ENOTDIR) {
-			return errors.New("it is a directory")
+			return errors.New("must be a directory")
 		}
 	}
 }

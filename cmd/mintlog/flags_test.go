@@ -14,7 +14,7 @@ import (
 
 // wrongValues are some that no flag of a type takes, and of those that take a text none whose names end like that.
 var wrongValues = map[string][]string{
-	"bool": {"maybe"}, "duration": {"soon", "-1s"}, "int": {"many"}, "uint": {"-1"}, "uint16": {"70000"}, "uint64": {"-1"}, "stringArray": {""},
+	"bool": {"maybe"}, "duration": {"soon", "-1s"}, "int": {"many"}, "int64": {"many"}, "uint": {"-1"}, "uint16": {"70000"}, "uint64": {"-1"}, "stringArray": {""},
 }
 
 func TestEveryFlagOfEveryPartRefusesAWrongValueAndIsNamed(t *testing.T) {
@@ -23,7 +23,7 @@ func TestEveryFlagOfEveryPartRefusesAWrongValueAndIsNamed(t *testing.T) {
 		"log-level": "loud", "address": "9404", "admission-policies": "off", "bind-address": "a b", "namespace": "A_b", "own-user": "", "allowed-hosts": "a b",
 		"service-account": "a/b", "nats": "nats", "nats-credentials": "/no/such/file", "nats-nkey-file": "/no/such/file", "kubeconfig": "/no/such/file",
 		"-file": "/no/such/file", "state": file, "set-aside": file, "victorialogs": "victoria-logs:9428", "cluster": "",
-		"host": "a b", "scope": "/all", "path": "/credentials/", "attribution": "late",
+		"host": "a b", "scope": "/all", "path": "/credentials/", "attribution": "late", "key-file": filepath.Join(file, "key"), "config": "/no/such/file", "nats-domain": "a.b",
 	}
 	texts := func(name string) []string {
 		best := ""

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -37,38 +38,73 @@ func (k *knownGaps) follow(s *stream.Stream) part {
 }
 
 func gapsCommand() *cobra.Command {
-	kubernetes := &clusterFlags{}
+	kubernetes, direct, output, onlyOpen := &clusterFlags{}, &streamGapsFlags{}, "", false
 	c := &cobra.Command{
 		Use:   "gaps",
-		Short: "List the parts of audit logs that are known to be missing",
-		Long: `gaps lists the missing parts of audit logs: from when until when, and why. It
-says which replay may bring a part back. A change in a missing part may have no
-name; its history says so with the warning Gap.
+		Short: "List the known gaps in the audit log",
+		Long: `gaps lists the periods for which audit events are known to be missing, newest
+first, and prints the replay command that may recover them. An unattributed
+change inside an open gap has the finding Gap.
 
-It reads the ConfigMap mintlog-seals with your own rights. What is new stands
-there within half a minute.`,
-		Example: `  mintlog gaps`,
+It reads the mintlog-seals ConfigMap with your own permissions. A new gap appears
+there within 30 seconds. With -o json it prints one object per line.`,
+		Example: `  mintlog gaps
+  mintlog gaps --open -o json`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			mintlog, err := kubernetes.findInstallation(c.Context(), "gaps")
+			read := kubernetes.readGaps
+			if direct.selected(c.Flags()) {
+				read = direct.read
+			}
+			list, err := read(c.Context())
+			if err != nil && direct.isDefault(c.Flags()) {
+				fmt.Fprintf(c.ErrOrStderr(), "%s; reading the stream in %s instead\n", shown(err), defaultState)
+				list, err = direct.read(c.Context())
+			}
 			if err != nil {
 				return err
 			}
-			record, err := mintlog.record(c.Context())
-			if err != nil {
-				return err
-			}
-			if record.Data[gapsKey] == "" {
-				return fmt.Errorf("the ConfigMap %s does not say: see that the projector runs", sealsRecord)
-			}
-			var list []gap.Gap
-			if err := readRecord(record, gapsKey, &list); err != nil {
-				return err
+			list = slices.DeleteFunc(list, func(g gap.Gap) bool { return onlyOpen && !g.Open() })
+			if output == "json" {
+				return printGapsJSON(c.OutOrStdout(), list)
 			}
 			return printGaps(c.OutOrStdout(), list)
 		},
 	}
 	kubernetes.bindPerson(c.Flags())
+	direct.bind(c.Flags())
+	bindOutput(c.Flags(), &output)
+	c.Flags().BoolVar(&onlyOpen, "open", false, "list only open gaps")
 	return noArguments(c)
+}
+
+// readGaps returns the gaps that the projector copied to the mintlog-seals ConfigMap.
+func (f *clusterFlags) readGaps(ctx context.Context) (list []gap.Gap, err error) {
+	mintlog, err := f.findInstallation(ctx, "gaps")
+	if err != nil {
+		return nil, err
+	}
+	record, err := mintlog.record(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if record.Data[gapsKey] == "" {
+		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", sealsRecord)
+	}
+	err = readRecord(record, gapsKey, &list)
+	return list, err
+}
+
+func printGapsJSON(out io.Writer, list []gap.Gap) error {
+	for _, g := range list {
+		text, err := json.Marshal(g)
+		if err != nil {
+			return fmt.Errorf("encode a gap: %w", err)
+		}
+		if _, err := fmt.Fprintf(out, "%s\n", printable.JSON(text)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func printGaps(out io.Writer, list []gap.Gap) error {
@@ -118,7 +154,7 @@ func remedy(list []gap.Gap) string {
 	if open == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("\nWhere another pipeline's events in VictoriaLogs cover the %d that are open, this fills and closes them:\n  mintlog replay", open)
+	text := fmt.Sprintf("\nOpen gaps: %d. If VictoriaLogs has the missing events, this command closes them:\n  mintlog replay", open)
 	if beginless < open {
 		text += " --since " + utc(since)
 	} else {
@@ -126,7 +162,7 @@ func remedy(list []gap.Gap) string {
 	}
 	text += " --until " + utc(until.Truncate(time.Second).Add(time.Second))
 	if beginless > 0 {
-		text += " --nothing-before\nwith a --since before which nothing can be missing, or nobody needs it: nothing was ever read before some of them."
+		text += " --nothing-before\nSome gaps have no known start. Set --since to the earliest time from which you need events."
 	}
 	return text + "\n"
 }

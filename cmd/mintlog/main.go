@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
-	_ "golang.org/x/crypto/x509roots/fallback" // the image has no authorities of its own
 
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
@@ -22,7 +21,10 @@ func main() {
 	// The first signal drains; a second one ends the process at once.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
-	err := command().ExecuteContext(ctx)
+	err := installRoots(os.Getenv("MINTLOG_CA_DIR"))
+	if err == nil {
+		err = command().ExecuteContext(ctx)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "mintlog:", shown(err))
@@ -42,19 +44,20 @@ func shown(err error) string {
 func command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "mintlog",
-		Short: "Database passwords that are shown once, and who changed them",
-		Long: `mintlog gives tenants passwords for their databases, and tells who changed one.
+		Short: "Issue database passwords on Kubernetes and audit who changed them",
+		Long: `mintlog issues database passwords to tenants and records who changed them.
 
-A password is shown once. Who asked for it is read from kube-apiserver's audit
-log.`,
+Each password is shown once. Each change is attributed to the user recorded in
+kube-apiserver's audit log.`,
+		Version:       version.Number(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	addGroup(root, "Commands for people:",
+	addGroup(root, "Administration Commands:",
 		whoCommand(), verifyCommand(), doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
-	addGroup(root, "Commands that the chart runs:",
-		allCommand(), mintCommand(), accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand())
-	root.AddCommand(certificatesCommand())
+	addGroup(root, "Component Commands:",
+		allCommand(), mintCommand(), accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand(),
+		certificatesCommand())
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root

@@ -126,7 +126,7 @@ func TestAllTakesTheFlagsOfEveryPart(t *testing.T) {
 			continue // it is no part: it does its work and ends; or it runs by itself always
 		}
 		c.Flags().VisitAll(func(flag *pflag.Flag) {
-			assert.True(t, all.Flags().Lookup(flag.Name) != nil || flag.Name == "key-file", "--%s of %s", flag.Name, c.Name())
+			assert.True(t, all.Flags().Lookup(flag.Name) != nil, "--%s of %s", flag.Name, c.Name())
 		})
 	}
 }

@@ -23,11 +23,12 @@ type runtime struct {
 	log      *slog.Logger
 	registry *prometheus.Registry
 	closers  *[]func() error // run in turn when all parts have drained
+	leader   leaderFlags
 }
 
 func newRuntime(level slog.Level) runtime {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
-	return runtime{log: log, registry: prometheus.NewRegistry(), closers: &[]func() error{}}
+	return runtime{log: log, registry: prometheus.NewRegistry(), closers: &[]func() error{}, leader: defaultLeaderFlags}
 }
 
 func (p runtime) close() (err error) {
@@ -48,13 +49,14 @@ type flagGroup interface{ bind(*pflag.FlagSet) }
 // drain.
 func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, error), groups ...flagGroup) *cobra.Command {
 	var level slog.Level
-	metrics := ":9404"
-	c.Flags().TextVar(&level, "log-level", slog.LevelInfo, "debug, info, warn or error; no level shows a password")
-	c.Flags().Var(text{&metrics, isAddress}, "metrics-address", "where /metrics and /healthz are served over HTTP; empty: nowhere")
+	metrics, leader := ":9404", defaultLeaderFlags
+	c.Flags().TextVar(&level, "log-level", slog.LevelInfo, "debug, info, warn or error; passwords are never logged")
+	c.Flags().Var(text{&metrics, isAddress}, "metrics-address", "HTTP address for /metrics and /healthz; empty disables them")
 	for _, g := range groups {
 		g.bind(c.Flags())
 	}
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+		err = leader.validate()
 		for _, g := range groups {
 			if g, ok := g.(interface{ validate() error }); ok {
 				err = errors.Join(err, g.validate())
@@ -64,6 +66,7 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 			return err
 		}
 		p := newRuntime(level)
+		p.leader = leader
 		slog.SetDefault(p.log)
 		p.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collectors.NewBuildInfoCollector())
 		defer func() { err = errors.Join(err, p.close()) }()
@@ -79,6 +82,7 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 		}
 		return p.run(c.Context(), parts)
 	}
+	bindDeprecatedComponentFlags(c, &leader, groups)
 	return noArguments(c)
 }
 

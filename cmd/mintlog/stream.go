@@ -18,70 +18,99 @@ import (
 )
 
 // natsFlags say where an external stream is, and as whom to use it.
-type natsFlags struct{ url, credentials, nkey string }
+type natsFlags struct {
+	url, credentials, nkey, domain string
+
+	replicas                uint
+	maxBytes, evidenceBytes uint64
+	deprecated              deprecatedStreamFlags
+}
 
 func (f *natsFlags) bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "nats", "", "URL of an external NATS with JetStream and sync_interval: always")
 	flags.Var(text{&f.credentials, isFile}, "nats-credentials", "credentials file for --nats")
-	flags.Var(text{&f.nkey, isFile}, "nats-nkey-file", "file with the seed of an nkey for --nats, instead of --nats-credentials")
+	flags.Var(text{&f.nkey, isFile}, "nats-nkey-file", "nkey seed file for --nats, instead of --nats-credentials")
+	flags.Var(text{&f.domain, stream.CheckDomain}, "nats-domain", "JetStream domain, if --nats is a leaf node")
+}
+
+func (f *natsFlags) bindSizes(flags *pflag.FlagSet) {
+	flags.UintVar(&f.replicas, "nats-replicas", 1, "number of stream replicas in an external cluster")
+	flags.Uint64Var(&f.maxBytes, "stream-max-bytes", stream.DefaultMaxBytes, "size limit of the events stream; when it is full, ingest waits")
+	flags.Uint64Var(&f.evidenceBytes, "evidence-max-bytes", stream.DefaultEvidenceBytes, "size limit of the evidence bucket; when it is full, later events no longer correct histories")
 }
 
 // validate shows nothing of the URL: a password may stand in it.
 func (f *natsFlags) validate() error {
-	if f.nkey != "" && f.credentials != "" {
-		return errors.New("--nats-nkey-file: --nats-credentials says already who this is")
-	}
 	for one := range strings.SplitSeq(f.url, ",") {
 		u, err := url.Parse(strings.TrimSpace(one))
 		if f.url != "" && (err != nil || u.Host == "" || !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme)) {
-			return errors.New("--nats: it is a URL like nats://nats:4222, or several with commas between them")
+			return errors.New("--nats: must be a URL such as nats://nats:4222, or a comma-separated list of URLs")
 		}
 	}
-	return nil
+	return errors.Join(
+		unless(f.nkey == "" || f.credentials == "", "--nats-nkey-file and --nats-credentials are mutually exclusive"),
+		unless(f.url != "" || f.domain == "", "--nats-domain requires --nats"),
+		unless(f.url != "" || !f.deprecated.existing, "--nats-existing requires --nats"),
+		unless(f.replicas <= 5, "--nats-replicas: must be at most 5"),
+	)
+}
+
+func (f *natsFlags) options() stream.Options {
+	return stream.Options{
+		URL: f.url, CredentialsFile: f.credentials, NKeyFile: f.nkey, Domain: f.domain, Existing: f.deprecated.existing,
+		Replicas: int(f.replicas), MaxBytes: int64(f.maxBytes), EvidenceBytes: int64(f.evidenceBytes),
+	}
 }
 
 // open is the external stream, as "mintlog streams" makes it. It succeeds while the server is down.
 func (f *natsFlags) open(ctx context.Context, p runtime) (*stream.Stream, error) {
 	if f.url == "" {
-		return nil, errors.New("--nats is needed: this part has no stream of its own (mintlog all embeds one)")
+		return nil, errNATSRequired
 	}
-	return p.openStream(ctx, "--nats", stream.Options{URL: f.url, CredentialsFile: f.credentials, NKeyFile: f.nkey, Existing: true})
+	o := f.options()
+	o.Existing, o.ManageIfUnmanaged = !f.deprecated.mustCreate(), f.deprecated.mayCreate()
+	return p.openStream(ctx, "--nats", o)
 }
+
+var (
+	errNATSRequired     = errors.New("--nats is required: only mintlog all has an embedded stream")
+	errNoEmbeddedStream = errors.New("no embedded stream found; use --nats for an external one")
+)
 
 // streamFlags say how large a stream is made, and where.
 type streamFlags struct {
 	natsFlags
-	state                   string // empty: nothing is embedded
-	replicas                uint
-	maxBytes, evidenceBytes uint64
+	state      string // empty: nothing is embedded
+	keepLimits bool   // of an embedded stream that exists
 }
 
 func (f *streamFlags) bind(flags *pflag.FlagSet) {
 	f.natsFlags.bind(flags)
-	flags.UintVar(&f.replicas, "nats-replicas", 1, "replicas of the streams in an external cluster")
-	flags.Uint64Var(&f.maxBytes, "stream-max-bytes", stream.DefaultMaxBytes, "size at which the stream of events takes no more until it is read")
-	flags.Uint64Var(&f.evidenceBytes, "evidence-max-bytes", stream.DefaultEvidenceBytes, "room for the events that prove names; when it is full, histories keep their names, but later events do not correct them")
+	f.bindSizes(flags)
 }
 
 const defaultState = "/var/lib/mintlog"
 
 func (f *streamFlags) bindState(flags *pflag.FlagSet) {
 	f.state = defaultState
-	flags.Var(text{&f.state, isFolder}, "state", "directory for the embedded stream and ingest's checkpoint")
+	flags.Var(text{&f.state, isFolder}, "state", "directory for the embedded stream and the ingest checkpoint")
+	f.deprecated.bind(flags)
 }
 
 func (f *streamFlags) directory() string { return filepath.Join(f.state, "stream") }
 
+func (f *streamFlags) embeddedExists() bool {
+	_, err := os.Stat(f.directory())
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
 // make makes the stream, external or embedded, and looks after it.
 func (f *streamFlags) make(ctx context.Context, p runtime) (*stream.Stream, error) {
-	o := stream.Options{
-		URL: f.url, CredentialsFile: f.credentials, NKeyFile: f.nkey,
-		Replicas: int(f.replicas), MaxBytes: int64(f.maxBytes), EvidenceBytes: int64(f.evidenceBytes),
-	}
+	o := f.options()
 	if f.url != "" {
 		return p.openStream(ctx, "--nats", o)
 	}
-	o.Directory = f.directory()
+	o.Directory, o.KeepLimits = f.directory(), f.keepLimits
 	s, err := p.openStream(ctx, "--state "+f.state, o)
 	if errors.Is(err, stream.ErrLocked) {
 		err = fmt.Errorf("%w; is mintlog all running?", err)
@@ -92,10 +121,13 @@ func (f *streamFlags) make(ctx context.Context, p runtime) (*stream.Stream, erro
 // use is the stream that is there, external or embedded. Only where somebody names another directory is one made.
 func (f *streamFlags) use(ctx context.Context, p runtime) (*stream.Stream, error) {
 	if f.url != "" {
-		return f.open(ctx, p)
+		// 0.2.0 ignored the size flags here, so they apply only to streams that have to be created.
+		o := f.options()
+		o.Existing, o.ManageIfUnmanaged = true, f.deprecated.mayCreate()
+		return p.openStream(ctx, "--nats", o)
 	}
-	if _, err := os.Stat(f.directory()); f.state == defaultState && errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--state %s: no stream is embedded there; give --nats if it is elsewhere", f.state)
+	if f.state == defaultState && !f.embeddedExists() {
+		return nil, fmt.Errorf("--state %s: %w", f.state, errNoEmbeddedStream)
 	}
 	return f.make(ctx, p)
 }
@@ -115,16 +147,15 @@ func streamsCommand() *cobra.Command {
 	where := &streamFlags{}
 	return running(&cobra.Command{
 		Use:   "streams",
-		Short: "Make the streams on an external NATS, and look after them",
-		Long: `streams makes the streams, their consumers and the buckets on an external NATS,
-makes again what was lost, resets a consumer that hands out nothing, and
-measures how far behind they are. The other parts wait for it, and need no right
-to make or change anything. It reads no audit log and needs no Kubernetes. It
-needs --nats.`,
+		Short: "Create and maintain the streams on an external NATS",
+		Long: `streams creates the streams, consumers and buckets on an external NATS. While it
+runs, it recreates lost ones, resets stalled consumers and exports consumer lag.
+The other components then need no permission to change streams. It requires
+--nats and does not use Kubernetes.`,
 		Example: `  mintlog streams --nats nats://nats:4222 --nats-nkey-file streams.nk --nats-replicas 3`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		if where.url == "" {
-			return nil, errors.New("--nats is needed: mintlog all embeds its own stream")
+			return nil, errNATSRequired
 		}
 		_, err := where.make(ctx, p)
 		return []part{func(ctx context.Context) error { <-ctx.Done(); return nil }}, err

@@ -61,7 +61,7 @@ func (h *House) atWork(t *testing.T) (working *process.Process) {
 		text, err := os.ReadFile(replica.LogFile())
 		require.NoError(t, err)
 		for line := range strings.Lines(string(text)) {
-			if strings.Contains(line, "this replica is at work") && line > last {
+			if strings.Contains(line, "became the leader") && line > last {
 				working, last = replica, line
 			}
 		}
@@ -83,7 +83,7 @@ func (h *House) elections(t *testing.T) {
 	wait.True(t, func() bool { return !frozen.Running() }, "a replica that lost its lease ends")
 	text, err := os.ReadFile(frozen.LogFile())
 	require.NoError(t, err)
-	require.Contains(t, string(text), "the lease is lost")
+	require.Contains(t, string(text), "lost the leader election Lease")
 	require.NoError(t, frozen.Restart(t.Context()))
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/mintlog/mintlog/test/sandbox/process"
 )
 
-// Files returns the files of all releases that match a pattern such as "values/*.yaml".
+// Files returns the files of all releases that match a pattern such as "accounts.conf".
 func Files(t testing.TB, pattern string) []string {
 	t.Helper()
 	root, err := process.Root()

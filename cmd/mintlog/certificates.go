@@ -11,16 +11,13 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/certificate"
 )
 
-// certificatesCommand is what the CronJob of the 0.1.0 chart runs.
 func certificatesCommand() *cobra.Command {
 	var kubernetes clusterFlags
 	var serving []string
 	options := certificate.Options{Now: time.Now}
 	c := &cobra.Command{
-		Use:        "certificates",
-		Short:      "Create and renew self-signed serving certificates",
-		Deprecated: "use the chart's certificates values",
-		Hidden:     true,
+		Use:   "certificates",
+		Short: "Create and renew self-signed serving certificates",
 		Long: `certificates issues serving certificates from a self-signed CA and sets the
 APIService's caBundle. It renews a serving certificate after 60 days and the CA
 after six years, and changes nothing otherwise. Run it daily. The Secrets must

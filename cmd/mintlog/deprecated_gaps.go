@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/nats-io/nats.go"
+	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// streamGapsFlags make "mintlog gaps" read the stream itself, as 0.1.0 did.
+type streamGapsFlags struct {
+	stream streamFlags
+	level  slog.Level
+}
+
+func (f *streamGapsFlags) bind(flags *pflag.FlagSet) {
+	f.stream.natsFlags.bind(flags)
+	flags.StringVar(&f.stream.state, "state", defaultState, "state directory of a stopped mintlog all")
+	flags.TextVar(&f.level, "log-level", slog.LevelWarn, "debug, info, warn or error")
+	deprecateFlags(flags, "without it, gaps reads the mintlog-seals ConfigMap",
+		"nats", "nats-credentials", "nats-nkey-file", "nats-domain", "state", "log-level")
+}
+
+// selected reports whether the command line names a stream.
+func (f *streamGapsFlags) selected(flags *pflag.FlagSet) bool {
+	return slices.ContainsFunc([]string{"nats", "nats-credentials", "nats-nkey-file", "nats-domain", "state"}, flags.Changed)
+}
+
+// isDefault reports whether the command line names no source, and the state directory that 0.1.0 then read exists.
+func (f *streamGapsFlags) isDefault(flags *pflag.FlagSet) bool {
+	return !f.selected(flags) && !flags.Changed("kubeconfig") && !flags.Changed("context") && f.stream.embeddedExists()
+}
+
+func (f *streamGapsFlags) read(ctx context.Context) (list []gap.Gap, err error) {
+	if err := f.stream.validate(); err != nil {
+		return nil, err
+	}
+	if f.stream.url == "" && !f.stream.embeddedExists() {
+		return nil, fmt.Errorf("--state %s: %w", f.stream.state, errNoEmbeddedStream)
+	}
+	p := newRuntime(f.level)
+	defer func() { err = errors.Join(err, p.close()) }()
+	f.stream.keepLimits = true
+	s, err := f.stream.use(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	list, err = s.Gaps(ctx)
+	if errors.Is(err, nats.ErrReconnectBufExceeded) { // the client's error for "not connected"
+		return nil, errors.New("--nats: cannot connect to the server")
+	}
+	return list, err
+}

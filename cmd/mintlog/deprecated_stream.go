@@ -1,0 +1,44 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+)
+
+// deprecateFlags hides flags and makes their use print advice on standard error.
+func deprecateFlags(flags *pflag.FlagSet, advice string, names ...string) {
+	for _, name := range names {
+		flag := flags.Lookup(name)
+		flag.Deprecated, flag.Hidden = advice, true
+	}
+}
+
+var streamSizeFlags = []string{"nats-replicas", "stream-max-bytes", "evidence-max-bytes"}
+
+// deprecatedStreamFlags are those with which a 0.1.0 component was told whether to create the streams.
+type deprecatedStreamFlags struct {
+	flags    *pflag.FlagSet // nil for a command that never creates streams
+	existing bool
+}
+
+func (f *deprecatedStreamFlags) bind(flags *pflag.FlagSet) {
+	f.flags = flags
+	flags.BoolVar(&f.existing, "nats-existing", false, "never create or change the streams on --nats")
+	deprecateFlags(flags, "run mintlog streams, which manages the streams for all components", "nats-existing")
+}
+
+// mayCreate reports whether the command may create streams that no other process manages.
+func (f *deprecatedStreamFlags) mayCreate() bool { return f.flags != nil && !f.existing }
+
+// mustCreate reports whether the command line asks for the streams to be created.
+func (f *deprecatedStreamFlags) mustCreate() bool {
+	return f.mayCreate() && (f.flags.Changed("nats-existing") || slices.ContainsFunc(streamSizeFlags, f.flags.Changed))
+}
+
+// bindDeprecatedSizes lets a component other than "mintlog streams" create the streams.
+func (f *natsFlags) bindDeprecatedSizes(flags *pflag.FlagSet) {
+	f.deprecated.bind(flags)
+	f.bindSizes(flags)
+	deprecateFlags(flags, "set it on mintlog streams", streamSizeFlags...)
+}
