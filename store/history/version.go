@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 )
 
 // formatVersion is the newest annotation format that this release reads. An annotation without a "version" field has
@@ -23,7 +22,3 @@ func checkVersion(annotation string) error {
 	}
 	return nil
 }
-
-// WritersOrdered reports whether Writers is known to start with the most recent writer. Release 0.1.0 sorted the list by
-// name, so a sorted list of several names says nothing about who wrote last.
-func (h History) WritersOrdered() bool { return len(h.Writers) < 2 || !slices.IsSorted(h.Writers) }
