@@ -8,9 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
+
+var archiveDisabledMetric = prometheus.GaugeOpts{Name: "mintlog_archive_disabled", Help: "1 if mintlog all runs without VictoriaLogs; otherwise absent."}
 
 // allFlags are those of every part.
 type allFlags struct {
@@ -111,6 +115,7 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 	add(f.project.parts(p, s, &f.house, f.as("projector")))
 	if f.archive.url == "" {
 		p.log.Info("archiving is disabled: --victorialogs is not set")
+		promauto.With(p.registry).NewGauge(archiveDisabledMetric).Set(1)
 		add(unarchived(s), nil)
 	} else {
 		add(f.archive.parts(p, s, cmp.Or(f.keyFile, filepath.Join(f.where.state, "archive.key"))))

@@ -13,7 +13,7 @@ import (
 // restart. Ends picks its moment out of those in the file. One that cannot be used is not told of.
 func (p runtime) watchExpiry(name, file string, ends func([]*x509.Certificate) time.Time) {
 	metric := prometheus.NewDesc("mintlog_certificate_expiry_timestamp_seconds",
-		"When a certificate ends, by its file.", nil, prometheus.Labels{"certificate": name})
+		"Expiry time of a certificate file, in Unix seconds.", nil, prometheus.Labels{"certificate": name})
 	p.registry.MustRegister(prometheus.CollectorFunc(func(metrics chan<- prometheus.Metric) {
 		if certificates, err := cert.CertsFromFile(file); err == nil {
 			metrics <- prometheus.MustNewConstMetric(metric, prometheus.GaugeValue, float64(ends(certificates).Unix()))

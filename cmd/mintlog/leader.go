@@ -47,7 +47,7 @@ func elected(p runtime, namespace string, c *rest.Config, run part) (part, error
 	if err != nil {
 		return nil, fmt.Errorf("name this replica: %w", err)
 	}
-	isLeader := promauto.With(p.registry).NewGauge(prometheus.GaugeOpts{Name: "mintlog_accounts_leader", Help: "1 while this replica of the accounts role holds the lease."})
+	isLeader := promauto.With(p.registry).NewGauge(prometheus.GaugeOpts{Name: "mintlog_accounts_leader", Help: "1 while this replica of the accounts controller is the leader."})
 	lock := &resourcelock.LeaseLock{
 		LeaseMeta: metav1.ObjectMeta{Namespace: namespace, Name: accountsLease}, Client: client.CoordinationV1(),
 		LockConfig: resourcelock.ResourceLockConfig{Identity: host + "-" + uuid.NewString()},

@@ -12,11 +12,18 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/mintlog/mintlog/cmd/version"
 )
+
+var buildInfoMetric = prometheus.GaugeOpts{
+	Name: "mintlog_build_info", Help: "Always 1. The label is the version of this process.", ConstLabels: prometheus.Labels{"version": version.Number()},
+}
 
 // A runtime is what the parts of a process share: where they log, count and are stopped.
 type runtime struct {
@@ -69,6 +76,7 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 		p.leader = leader
 		slog.SetDefault(p.log)
 		p.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collectors.NewBuildInfoCollector())
+		promauto.With(p.registry).NewGauge(buildInfoMetric).Set(1)
 		defer func() { err = errors.Join(err, p.close()) }()
 		parts, err := compose(c.Context(), p)
 		if err != nil && c.Context().Err() != nil {

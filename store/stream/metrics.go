@@ -32,39 +32,39 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	}
 	m := &metrics{
 		published:   vector("published_total", "stream", "Events that a stream acknowledged, duplicates included."),
-		full:        counter("full_total", "Events that a full stream refused; the publisher holds them back and repeats."),
-		tooLarge:    counter("too_large_total", "Events refused before sending because they are larger than a message may be."),
+		full:        counter("full_total", "Events that a full stream rejected; the publisher retries them."),
+		tooLarge:    counter("too_large_total", "Events not sent because they exceed the server's max_payload."),
 		failed:      counter("publish_failed_total", "Events that were not acknowledged, for reasons other than a full stream."),
-		recreated:   vector("recreated_total", "object", "Streams, consumers and buckets found missing and created again, and streams without what they had acknowledged: what they held may be lost."),
-		undecodable: vector("undecodable_total", "consumer", "Messages set aside because they are no event."),
-		stalled:     vector("stalled_total", "consumer", "Times that messages waited and a consumer delivered none, and was reset."),
-		discarded:   vector("discarded_total", "consumer", "Messages that a stream discarded before the archiver had them in VictoriaLogs, which will never have them."),
+		recreated:   vector("recreated_total", "object", "Streams, consumers and buckets that were recreated or lost acknowledged messages."),
+		undecodable: vector("undecodable_total", "consumer", "Messages skipped because they are not events."),
+		stalled:     vector("stalled_total", "consumer", "Times a consumer stalled with pending messages."),
+		discarded:   vector("discarded_total", "consumer", "Messages that a stream discarded before they were archived."),
 		pending: auto.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "mintlog_stream_pending", Help: "Messages that a consumer has not acknowledged yet.",
 		}, []string{"consumer"}),
 		lag: auto.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "mintlog_stream_lag_seconds", Help: "How long the oldest message that a consumer has not acknowledged has been in the stream; 0 when there is none. Measured every 15 s.",
+			Name: "mintlog_stream_lag_seconds", Help: "Age of a consumer's oldest unacknowledged message; 0 if there is none. Measured every 15 s.",
 		}, []string{"consumer"}),
 	}
 	for consumer := range archiverReads { // so that the first increase is seen
 		m.discarded.WithLabelValues(string(consumer))
 	}
 	m.gapsFound = auto.NewCounter(prometheus.CounterOpts{
-		Name: "mintlog_gaps_found_total", Help: "Missing parts of audit logs that this process found.",
+		Name: "mintlog_gaps_found_total", Help: "Audit log gaps that this process recorded.",
 	})
 	m.gapsOpen = auto.NewGauge(prometheus.GaugeOpts{
-		Name: "mintlog_gaps_open", Help: "Missing parts of audit logs that no replay has brought back.",
+		Name: "mintlog_gaps_open", Help: "Audit log gaps that no replay has closed.",
 	})
 	gauge := func(name, help string) prometheus.Gauge {
 		return auto.NewGauge(prometheus.GaugeOpts{Name: "mintlog_stream_" + name, Help: help})
 	}
 	m.bytes = map[string]prometheus.Gauge{
-		streamNames[events]: gauge("events_bytes", "What the stream of events holds; at its bound ingest has to wait."),
-		evidenceStream:      gauge("evidence_bytes", "Room taken by the events that prove names; when it is full, no more are kept."),
+		streamNames[events]: gauge("events_bytes", "Size of the events stream; at its limit, ingest waits."),
+		evidenceStream:      gauge("evidence_bytes", "Size of the evidence bucket; at its limit, new evidence is not stored."),
 	}
 	m.maxBytes = map[string]prometheus.Gauge{
-		streamNames[events]: gauge("events_max_bytes", "The bound of the stream of events."),
-		evidenceStream:      gauge("evidence_max_bytes", "The room that they may take."),
+		streamNames[events]: gauge("events_max_bytes", "Size limit of the events stream."),
+		evidenceStream:      gauge("evidence_max_bytes", "Size limit of the evidence bucket."),
 	}
 	return m
 }
