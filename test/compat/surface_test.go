@@ -82,13 +82,14 @@ func flatten(prefix string, values, into map[string]any) {
 
 func TestReleasedChartValuesAreAccepted(t *testing.T) {
 	const chart = repository + "deploy/chart/mintlog/"
-	// The mode is inferred from the other values, which test/chart checks by rendering. No certificates job runs.
-	withoutDefault := []string{"mode", "shape", "serviceAccounts.certificates"}
+	// The mode is inferred from the other values, which test/chart checks by rendering.
+	// The default of crds.helmReleases changed because it overwrote the CRD of Flux: see docs/upgrade.md.
+	changedDefaults := []string{"mode", "shape", "crds.helmReleases"}
 	valid, defaults := parse[*schema](t, readFile(t, chart+"values.schema.json")), map[string]any{}
 	flatten("", parse[map[string]any](t, readFile(t, chart+"values.yaml")), defaults)
 	surface.Check(t, "value", func(item string) bool {
 		if name, value, isDefault := strings.Cut(item, " default="); isDefault {
-			return slices.Contains(withoutDefault, name) || reflect.DeepEqual(defaults[name], parse[any](t, []byte(value)))
+			return slices.Contains(changedDefaults, name) || reflect.DeepEqual(defaults[name], parse[any](t, []byte(value)))
 		}
 		return valid.accepts(item)
 	})

@@ -1,0 +1,5 @@
+# One process on a cluster with one control-plane node, without Cozystack, Flux and cert-manager.
+shape: all
+crds: {applicationDefinitions: true, helmReleases: true}
+victorialogs: {url: "http://victoria-logs.logs:9428"}
+ingest: {source: files}
