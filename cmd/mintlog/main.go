@@ -57,7 +57,7 @@ kube-apiserver's audit log.`,
 		whoCommand(), verifyCommand(), doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
 	addGroup(root, "Component Commands:",
 		allCommand(), mintCommand(), accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand(),
-		certificatesCommand())
+		certificatesCommand(), signingKeyCommand())
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root
