@@ -1,19 +1,19 @@
-# What kube-apiserver must record for mintlog. The first matching rule wins; add rules of your own behind these six
-# and before the last. Metadata is all that is read; bodies of proxied requests are never recorded at any level.
+# The events that mintlog needs. The first matching rule wins, and the last rule discards everything else. If the cluster
+# already has an audit policy, put the other rules before its rules instead of replacing it.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 rules:
-  # Who asked for a password. RequestReceived is kept: it is the only trace of a request during which kube-apiserver
-  # dies.
+  # Password requests. RequestReceived is the only trace of a request during which kube-apiserver crashes.
   - level: Metadata
     verbs: ["create"]
     resources:
       - {group: credentials.cozystack.io, resources: ["credentials/mint", "credentials/revoke"]}
+      - {group: core.cozystack.io, resources: ["credentials/mint", "credentials/revoke"]}
   - level: Metadata
     omitStages: ["RequestReceived"]
     resources:
       - {group: credentials.cozystack.io}
-  # Somebody pointing the API elsewhere, or changing who may do what.
+  # Changes to API routing, admission and permissions.
   - level: Metadata
     omitStages: ["RequestReceived"]
     verbs: ["create", "update", "patch", "delete", "deletecollection"]
@@ -21,18 +21,18 @@ rules:
       - {group: apiregistration.k8s.io, resources: ["apiservices"]}
       - {group: admissionregistration.k8s.io}
       - {group: rbac.authorization.k8s.io}
-  # The commits. Never Request or higher: that would put what Secrets hold into the log.
+  # Access to Secrets. Never use Request or higher, which would log their contents.
   - level: Metadata
     omitStages: ["RequestReceived"]
     resources:
       - {group: "", resources: ["secrets", "serviceaccounts/token"]}
-  # The accounts role's record of kinds, which an admission policy guards: who broke the glass is in it.
+  # Changes to mintlog's records, including break-glass writes.
   - level: Metadata
     omitStages: ["RequestReceived"]
     verbs: ["create", "update", "patch", "delete"]
     resources:
-      - {group: "", resources: ["configmaps"], resourceNames: ["mintlog-kinds"]}
-  # Who points a Secret at which scope of a KMS. What "mintlog kms" then writes is among the Secrets above.
+      - {group: "", resources: ["configmaps"], resourceNames: ["mintlog-kinds", "mintlog-seals"]}
+  # Changes to the KMS scope that a Secret is synced from.
   - level: Metadata
     omitStages: ["RequestReceived"]
     verbs: ["create", "update", "patch", "delete", "deletecollection"]

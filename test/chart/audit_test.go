@@ -35,11 +35,12 @@ func nested(t *testing.T, o map[string]any, fields ...string) any {
 	return value
 }
 
-func TestTheAuditPolicyIsTheSameForTalos(t *testing.T) {
-	policy := manifest(t, "audit", "policy.yaml")
-	for _, file := range []string{"talos-file.yaml", "talos-webhook.yaml"} {
-		require.Equal(t, policy, nested(t, manifest(t, "audit", file), "cluster", "apiServer", "auditPolicy"), file)
-	}
+// Talos replaces its audit policy with that of a patch.
+func TestTalosPatchesKeepAuditingEveryRequest(t *testing.T) {
+	everything := []any{map[string]any{"level": "Metadata"}}
+	require.Equal(t, everything, nested(t, manifest(t, "audit", "talos-file.yaml"), "cluster", "apiServer", "auditPolicy", "rules"))
+	require.Equal(t, everything, nested(t, manifest(t, "audit", "talos-file-1.14.yaml"), "configuration", "rules"))
+	require.NotContains(t, nested(t, manifest(t, "audit", "talos-webhook.yaml"), "cluster", "apiServer"), "auditPolicy")
 }
 
 func TestKubeAPIServerHasTheFlagsThatWeTellItTo(t *testing.T) {
