@@ -16,8 +16,8 @@ type houseFlags struct{ namespace, policies string }
 
 func (f *houseFlags) bind(flags *pflag.FlagSet) {
 	f.namespace, f.policies = "mintlog", "require"
-	flags.Var(text{&f.namespace, isNamespace}, "namespace", "namespace of mintlog itself: of its records, its ServiceAccounts and what it tries its admission policies with")
-	flags.Var(text{&f.policies, oneOf("require", "warn")}, "admission-policies", "require: do not run while an admission policy is not in force; warn: say so and run")
+	flags.Var(text{&f.namespace, isNamespace}, "namespace", "namespace that mintlog is installed in")
+	flags.Var(text{&f.policies, oneOf("require", "warn")}, "admission-policies", "require: do not start unless the admission policies are enforced; warn: log a warning and start")
 }
 
 // guard runs a part once the admission policies are in force for its identity, and looks at them again while it runs.
@@ -28,7 +28,7 @@ func (f *houseFlags) guard(p runtime, name string, c *cluster, run part, policie
 	})
 	return func(ctx context.Context) error {
 		if err := check.Await(ctx); err != nil {
-			return fmt.Errorf("%s: %w (--admission-policies=warn runs it all the same)", name, err)
+			return fmt.Errorf("%s: %w (use --admission-policies=warn to start anyway)", name, err)
 		}
 		group, ctx := errgroup.WithContext(ctx)
 		group.Go(func() error { return check.Run(ctx) })
@@ -41,6 +41,6 @@ func (f *houseFlags) guard(p runtime, name string, c *cluster, run part, policie
 type limitFlags struct{ accountsecret.Limits }
 
 func (f *limitFlags) bind(flags *pflag.FlagSet) {
-	flags.IntVar(&f.PerApplication, "accounts-per-application", accountsecret.DefaultLimits.PerApplication, "account Secrets of one application beyond which no more are made")
-	flags.IntVar(&f.PerNamespace, "accounts-per-namespace", accountsecret.DefaultLimits.PerNamespace, "account Secrets of one namespace beyond which no more are made")
+	flags.IntVar(&f.PerApplication, "accounts-per-application", accountsecret.DefaultLimits.PerApplication, "maximum number of account Secrets per application")
+	flags.IntVar(&f.PerNamespace, "accounts-per-namespace", accountsecret.DefaultLimits.PerNamespace, "maximum number of account Secrets per namespace")
 }

@@ -79,7 +79,7 @@ func New(o Options) *Check {
 	o.Patience = cmp.Or(o.Patience, defaultPatience)
 	return &Check{Options: o, seen: map[string]bool{}, inForce: promauto.With(o.Registerer).NewGaugeVec(prometheus.GaugeOpts{
 		Name:        "mintlog_admission_policy_in_force",
-		Help:        "Whether the last try of what an admission policy must deny to a part was denied: 1, or 0.",
+		Help:        "1 if the admission policy denied the component's last probe, otherwise 0.",
 		ConstLabels: prometheus.Labels{"part": o.Part},
 	}, []string{"policy"})}
 }
@@ -102,13 +102,13 @@ func (c *Check) Await(ctx context.Context) error {
 		case !errors.Is(err, ErrOpen):
 			openSince = time.Time{}
 			if !told {
-				c.Log.Warn("cannot ask yet whether the admission policies are in force; waiting", "error", err)
+				c.Log.Warn("cannot probe the admission policies yet; retrying", "error", err)
 				told = true
 			}
 		case openSince.IsZero():
 			openSince = time.Now()
 		case time.Since(openSince) >= c.Patience && c.WarnOnly:
-			c.Log.Warn("going on without an admission policy", "error", err)
+			c.Log.Warn("continuing without an admission policy", "error", err)
 			return nil
 		case time.Since(openSince) >= c.Patience:
 			return err
@@ -144,7 +144,7 @@ func (c *Check) Look(ctx context.Context) error {
 			c.inForce.WithLabelValues(policy).Set(1)
 		case errors.Is(err, ErrOpen):
 			if c.seen[policy] {
-				c.Log.Error("an admission policy was taken out of force", "policy", policy, "error", err)
+				c.Log.Error("an admission policy is no longer enforced", "policy", policy, "error", err)
 			}
 			c.inForce.WithLabelValues(policy).Set(0)
 		default: // not known
@@ -164,20 +164,20 @@ func (c *Check) Try(ctx context.Context, policy string) error {
 	var status apierrors.APIStatus
 	switch {
 	case err == nil:
-		return fmt.Errorf("%w: %s lets %s change what it must not", ErrOpen, policy, c.Part)
+		return fmt.Errorf("%w: %s allowed a write by %s that it must deny", ErrOpen, policy, c.Part)
 	// The server's words are not passed on: they may quote what is stored.
 	case errors.As(err, &status) && strings.Contains(status.Status().Message, "ValidatingAdmissionPolicy '"+policy+"'"):
 		return nil
 	case apierrors.IsNotFound(err):
-		return fmt.Errorf("%w, as far as can be seen: what %s is tried with is not in the namespace %s; install %s with the policies",
+		return fmt.Errorf("%w, or cannot be probed: the probe object of %s is missing from the namespace %s; install %s with the policies",
 			ErrOpen, policy, c.Namespace, probe)
 	case apierrors.IsForbidden(err):
-		return fmt.Errorf("%w, as far as can be seen: %s has no right to try %s; install the Role %s with the policies, for this identity",
+		return fmt.Errorf("%w, or cannot be probed: %s has no permission to probe %s; install the Role %s with the policies, for this identity",
 			ErrOpen, c.Part, policy, probe)
 	case errors.As(err, &status):
-		return fmt.Errorf("try the admission policy %s: the API server answered %d %s", policy, status.Status().Code, status.Status().Reason)
+		return fmt.Errorf("probe the admission policy %s: the API server returned %d %s", policy, status.Status().Code, status.Status().Reason)
 	default:
-		return fmt.Errorf("try the admission policy %s: %w", policy, err)
+		return fmt.Errorf("probe the admission policy %s: %w", policy, err)
 	}
 }
 
@@ -203,7 +203,7 @@ func (c *Check) change(ctx context.Context, policy string) error {
 	case Applications:
 		_, err = c.Client.CoreV1().ConfigMaps(c.Namespace).Patch(ctx, applicationsProbe, types.MergePatchType, data, dryRun)
 	default:
-		err = fmt.Errorf("there is no way to try %q", policy)
+		err = fmt.Errorf("no probe exists for %q", policy)
 	}
 	return err
 }

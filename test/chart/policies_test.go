@@ -865,11 +865,11 @@ func TestAPartDoesNotRunWhileAPolicyIsNotInForceUnlessItIsToldTo(t *testing.T) {
 	require.NoError(t, err)
 	out, err := run(t, "mintlog", arguments...)
 	require.Error(t, err)
-	require.Contains(t, out, "accounts: an admission policy is not in force: mintlog-grants lets accounts change what it must not")
+	require.Contains(t, out, "accounts: an admission policy is not in force: mintlog-grants allowed a write by accounts that it must deny")
 	require.Contains(t, out, "--admission-policies=warn")
 	wait.For(t, func() error {
 		log, err := os.ReadFile(warned.LogFile())
-		if err == nil && !bytes.Contains(log, []byte("going on without an admission policy")) {
+		if err == nil && !bytes.Contains(log, []byte("continuing without an admission policy")) {
 			err = fmt.Errorf("it has not warned yet: %s", log)
 		}
 		return err

@@ -1,27 +1,21 @@
 ---
 # Source: mintlog/templates/policies.yaml
-# What the parts try to change at their start, and must not be able to.
+# Targets of the startup probes.
 apiVersion: v1
 kind: Secret
 metadata: {name: mintlog-policy-probe, namespace: mintlog}
 type: kubernetes.io/basic-auth
 data: {username: cHJvYmU=}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: mintlog-policy-probe, namespace: mintlog}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: mintlog-policy-probe-applications, namespace: mintlog}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -29,8 +23,6 @@ kind: Role
 metadata: {name: mintlog-policy-probe, namespace: mintlog}
 rules:
   - {apiGroups: [""], resources: [secrets], resourceNames: [mintlog-policy-probe], verbs: [patch]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -39,8 +31,6 @@ metadata: {name: mintlog-policy-probe-accounts, namespace: mintlog}
 rules:
   - {apiGroups: [rbac.authorization.k8s.io], resources: [roles], resourceNames: [mintlog-policy-probe], verbs: [patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [mintlog-policy-probe, mintlog-policy-probe-applications], verbs: [patch]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -51,8 +41,6 @@ subjects:
   - {kind: ServiceAccount, name: mint, namespace: mintlog}
   - {kind: ServiceAccount, name: accounts, namespace: mintlog}
   - {kind: ServiceAccount, name: projector, namespace: mintlog}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -61,22 +49,14 @@ metadata: {name: mintlog-policy-probe-accounts, namespace: mintlog}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-policy-probe-accounts}
 subjects:
   - {kind: ServiceAccount, name: accounts, namespace: mintlog}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
-# What RBAC cannot narrow: who may write what of an account Secret, a grant and a record. Every part tries at its start,
-# with a dry run that must be denied, whether these are in force.
+# These policies restrict which fields of account Secrets, grants and records each user may write. At startup, each
+# component verifies them with a dry run that must be denied. They apply in enrolled namespaces and in mintlog's own.
 #
-# They apply where a namespace is enrolled, so that the mint server may write Secrets there, and in mintlog's own, where
-# they are tried. What others write elsewhere under the same names is theirs.
-#
-# Account Secrets are <release>.<account>.account of type kubernetes.io/basic-auth, and whatever bears their label, which is
-# what the caches of the mint server and the accounts role select by. What of them is guarded is compared between the old
-# and the new object, so it matters neither by which kind of request it comes nor which fields that names.
-#
-# An object with tens of thousands of annotations takes kube-apiserver tens of seconds to walk through: where there are
-# more than a few they are compared as a whole.
+# An account Secret is named <release>.<account>.account with type kubernetes.io/basic-auth, or has the account label. The
+# policy compares the old and new object, so the type of patch does not matter. Large maps are compared as a whole, because
+# iterating over tens of thousands of annotations takes kube-apiserver tens of seconds.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-account-secrets}
@@ -166,85 +146,91 @@ spec:
         variables.finalizersSame && variables.immutableSame
   validations:
     - expression: 'variables.accountSecret || variables.breaksGlass || !(variables.isMint || variables.isAccounts || variables.isProjector)'
-      message: "mintlog writes account Secrets only: <release>.<account>.account, of type kubernetes.io/basic-auth"
+      message: "mintlog may write only account Secrets: <release>.<account>.account, of type kubernetes.io/basic-auth"
       reason: Forbidden
     - expression: 'variables.deletes || variables.passwordSame || !variables.isMint || !has(namespaceObject.metadata.deletionTimestamp)'
       message: "the namespace is being deleted"
       reason: Forbidden
     - expression: '!variables.creates || variables.isMint || variables.isAccounts || variables.migrates || variables.breaksGlass'
-      message: "account Secrets are created by mintlog, and by migrators with nothing but a password that was taken over"
+      message: "only mintlog may create account Secrets; a migrator may create one that holds only a migrated password"
       reason: Forbidden
     - expression: >-
         !variables.creates || variables.isMint || variables.migrates || variables.breaksGlass ||
         variables.newNotes[?"credentials.cozystack.io/origin"].orValue("") == "NotIssued" &&
         !variables.newNotes[?"credentials.cozystack.io/ledger"].orValue("").matches("\"(Mint|Revoke)\"|\\\\")
-      message: "the accounts role creates account Secrets whose password nobody has asked for"
+      message: "the accounts controller may create only account Secrets with the origin NotIssued"
       reason: Forbidden
     - expression: >-
         !variables.creates && (!variables.updates || variables.guardedLabelsSame) || variables.breaksGlass || !has(object.immutable) &&
         variables.newLabels[?"credentials.cozystack.io/account"].orValue("") == "true" &&
         variables.newLabels[?"internal.cozystack.io/managed-by-cozystack"].orValue("") == "true" &&
         variables.newLabels[?"internal.cozystack.io/tenantresource"].orValue("") == "false"
-      message: "an account Secret is created changeable, and has the labels that mark it and keep it from tenants"
+      message: "an account Secret must be mutable and must have the labels that identify it and hide it from tenants"
       reason: Forbidden
     - expression: '!variables.deletes || variables.isAccounts || variables.isCollector || variables.migrates || variables.breaksGlass'
-      message: "an account Secret is deleted with its application, or by mintlog when its account is no longer declared"
+      message: "an account Secret cannot be deleted directly: remove the account from its application, or delete the application"
       reason: Forbidden
     - expression: >-
         !variables.updates || variables.isMint || variables.breaksGlass ||
         variables.passwordSame && variables.ledgerSame && variables.originSame
-      message: "password, ledger and origin of an account Secret are written by the mint server only: ask for a password with kubectl credentials mint"
+      message: "only the mint server may change the password, ledger or origin of an account Secret: use kubectl credentials mint"
       reason: Forbidden
     - expression: '!variables.updates || variables.breaksGlass || variables.otherDataSame && variables.immutableSame'
-      message: "an account Secret keeps its username, has no other data, and stays changeable"
+      message: "an account Secret must keep its username, hold no other data and remain mutable"
       reason: Forbidden
     - expression: >-
         variables.deletes || variables.breaksGlass || variables.passwordSame == variables.ledgerSame &&
         (variables.passwordSame ? variables.originSame : variables.newNotes[?"credentials.cozystack.io/ledger"].orValue("") != "")
-      message: "a password is written together with its ledger entry, and neither without the other"
+      message: "a password and its ledger entry must be written together"
       reason: Forbidden
     - expression: 'variables.deletes || variables.isProjector && variables.updates || variables.breaksGlass || variables.historySame'
-      message: "the history of an account Secret is written by the projector only"
+      message: "only the projector may change the history of an account Secret"
       reason: Forbidden
     - expression: >-
         !variables.updates || variables.isAccounts || variables.breaksGlass ||
         variables.guardedLabelsSame && variables.otherOwnNotesSame
-      message: "what marks an account Secret and keeps it from tenants is written by mintlog only"
+      message: "only mintlog may change the labels and annotations that identify an account Secret and hide it from tenants"
       reason: Forbidden
     - expression: >-
         !variables.updates || variables.isAccounts || variables.isCollector || variables.breaksGlass ||
         variables.ownersSame
-      message: "owners of an account Secret are written by mintlog and garbage collection only"
+      message: "only mintlog and the garbage collector may change the owners of an account Secret"
       reason: Forbidden
     - expression: 'variables.deletes || variables.isCollector || variables.breaksGlass || variables.finalizersSame'
-      message: "finalizers of an account Secret are written by garbage collection only"
+      message: "only the garbage collector may change the finalizers of an account Secret"
       reason: Forbidden
     - expression: >-
         variables.deletes || variables.isMint || variables.isAccounts || variables.isProjector || variables.isCollector || variables.breaksGlass ||
         variables.leavesRoom
-      message: "an account Secret has at most 32 annotations, of at most 2048 bytes, and 32 labels: the next password needs room"
+      message: "an account Secret must have at most 32 labels and 32 annotations of up to 2048 bytes each, to leave room for the ledger"
       reason: Forbidden
     - expression: >-
         !variables.isProjector || variables.isMint || variables.isAccounts || variables.breaksGlass ||
         variables.updates && variables.passwordSame && variables.otherDataSame && variables.immutableSame &&
         variables.ledgerSame && variables.originSame && variables.otherOwnNotesSame && variables.foreignNotesSame &&
         variables.newLabels == variables.oldLabels && variables.ownersSame && variables.finalizersSame
-      message: "the projector changes the history and nothing else"
+      message: "the projector may change only the history"
       reason: Forbidden
   auditAnnotations:
     - key: break-glass
       valueExpression: >-
         variables.breaksGlass && !variables.nothingGuardedChanges ? request.operation + " by " + request.userInfo.username : ""
-
-
+    # A Metadata event does not show what a write changed. These are separate keys because admission runs again after a
+    # conflict, and the audit event keeps the first value of each key.
+    - key: password-unchanged
+      valueExpression: 'variables.updates && variables.passwordSame && variables.otherDataSame && variables.ledgerSame ? "true" : ""'
+    - key: password-written
+      valueExpression: 'variables.updates && variables.passwordSame && variables.otherDataSame && variables.ledgerSame ? "" : "true"'
+    - key: migration
+      valueExpression: 'variables.creates && variables.migrates ? "true" : ""'
+    - key: dry-run
+      valueExpression: 'request.?dryRun.orValue(false) ? "true" : ""'
 ---
 # Source: mintlog/templates/policies.yaml
-# Grants: what the accounts role may give, and to whom. Without this RBAC would let it give anybody its own rights. And
-# their annotations, in which it remembers whom it must not lock out. And who is bound to one: RBAC looks at what a Role
-# grants when it is bound, so that a binding to one that has gone would give its subjects the grant that comes in its
-# place. And who takes a namespace out: whoever is its admin alone could forge there what he likes meanwhile, and let mintlog
-# in again. (What only one of the two resources has is of no type, or kube-controller-manager would say of each expression
-# that it does not fit the other.)
+# Restricts what the accounts controller may grant and to whom, and protects the annotations that record existing accounts.
+# It also restricts bindings to credentials-* Roles, which would outlive a Role and apply to its replacement, and
+# unenrollment, which would let a namespace admin forge Secrets and then enroll again. dyn() avoids type-check warnings for
+# fields that only one of the two resources has.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-grants}
@@ -285,45 +271,42 @@ spec:
         ["get", "patch"].all(verb, authorizer.group("").resource("secrets").namespace(request.namespace).check(verb).allowed())
   validations:
     - expression: '!variables.isAccounts || variables.it.metadata.name.startsWith("credentials-")'
-      message: "the accounts role manages Roles and RoleBindings named credentials-* only"
+      message: "the accounts controller may manage only Roles and RoleBindings named credentials-*"
       reason: Forbidden
     - expression: >-
         !variables.isAccounts || object == null || request.resource.resource != "roles" || variables.rules.all(r,
         r.?apiGroups.orValue([]) == [""] && r.?resources.orValue([]) == ["secrets"] &&
         r.verbs.all(v, v in ["get", "patch"]) && size(r.?resourceNames.orValue([])) > 0 &&
         r.resourceNames.all(n, n == "_" || n.matches("^.+[.][^.]+[.]account$")))
-      message: "the accounts role grants get and patch on account Secrets by name, and nothing else"
+      message: "the accounts controller may grant only get and patch on named account Secrets"
       reason: Forbidden
     - expression: >-
         !variables.isAccounts || object == null || request.resource.resource != "rolebindings" ||
         dyn(object).roleRef.kind == "Role" && dyn(object).roleRef.name == object.metadata.name && variables.toTheProjector
-      message: "the accounts role binds its grants to the projector only"
+      message: "the accounts controller may bind its Roles only to the projector"
       reason: Forbidden
     - expression: 'variables.isAccounts || variables.breaksGlass || object == null || variables.recordSame'
-      message: "the record on a grant, of accounts that must not be locked out, is written by the accounts role only"
+      message: "only the accounts controller may change the annotations that record existing accounts"
       reason: Forbidden
     - expression: >-
         variables.isAccounts || object == null || request.resource.resource != "rolebindings" || variables.toTheProjector ||
         dyn(object).roleRef.kind != "Role" || !dyn(object).roleRef.name.startsWith("credentials-") || variables.mayGrantSecrets
-      message: "a Role credentials-* is bound to the projector only, or by whoever may get and patch the Secrets himself: it is, or becomes, a grant of account Secrets"
+      message: "a Role named credentials-* grants access to account Secrets: binding it to anyone but the projector requires get and patch on Secrets"
       reason: Forbidden
     - expression: >-
         !(oldObject != null && request.resource.resource == "rolebindings" && dyn(oldObject).roleRef.name == "mintlog-mint" && (object == null || dyn(object).?subjects != dyn(oldObject).?subjects)) || variables.breaksGlass ||
         request.userInfo.username in ["system:serviceaccount:kube-system:generic-garbage-collector","system:serviceaccount:kube-system:namespace-controller","system:kube-controller-manager"] ||
         authorizer.group("rbac.authorization.k8s.io").resource("clusterroles").name("mintlog-mint").check("bind").allowed()
-      message: "a namespace is taken out by whoever may bind the ClusterRole mintlog-mint in all namespaces: nothing guards passwords and histories there afterwards"
+      message: "unenrolling a namespace removes the protection of its passwords and histories, and requires cluster-wide permission to bind the ClusterRole mintlog-mint"
       reason: Forbidden
   auditAnnotations:
     - key: break-glass
       valueExpression: >-
         variables.breaksGlass && object != null && !variables.recordSame ? request.operation + " by " + request.userInfo.username : ""
-
-
 ---
 # Source: mintlog/templates/policies.yaml
-# When the block of each kind was first seen: an application that is older is never seeded. Set back, it would let the
-# accounts role lock out whoever has a password already. Gone, it is made anew, and seeds fewer: so it may be deleted. And the
-# newest signatures of the log: older ones in their place would hide that something was taken out of VictoriaLogs.
+# mintlog-kinds records when each kind was first seen; an earlier time would let seeding replace passwords in use. Deleting
+# it is safe. mintlog-seals holds the newest seals; older ones would hide deletions from VictoriaLogs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-records}
@@ -344,18 +327,15 @@ spec:
     - expression: >-
         variables.same || variables.breaksGlass || object.metadata.name == "mintlog-kinds" && request.userInfo.username == "system:serviceaccount:mintlog:accounts" ||
         object.metadata.name == "mintlog-seals" && (request.userInfo.username == "system:serviceaccount:mintlog:projector" || oldObject == null && !has(object.data))
-      message: "the record of when a kind was first seen is written by the accounts role only, and that of the log's signatures by the projector only"
+      message: "only the accounts controller may change the data of mintlog-kinds, and only the projector that of mintlog-seals"
       reason: Forbidden
   auditAnnotations:
     - key: break-glass
       valueExpression: 'variables.breaksGlass && !variables.same ? request.operation + " by " + request.userInfo.username : ""'
-
-
 ---
 # Source: mintlog/templates/policies.yaml
-# HelmReleases: the accounts role hands stored forms on through spec.valuesFrom, for engines whose operator reads no
-# Secret. RBAC knows no fields: without this it could run any chart. It is tried with a ConfigMap, for a HelmRelease that
-# the accounts role could be let try its hand at would be one more that Flux runs.
+# The accounts controller patches spec.valuesFrom for engines whose operator reads no Secret. Without this policy that
+# permission would let it run any chart. The startup probe uses a ConfigMap, because Flux would act on a probe HelmRelease.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-applications}
@@ -385,19 +365,17 @@ spec:
         object.metadata.?annotations == oldObject.metadata.?annotations &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
         object.metadata.?finalizers == oldObject.metadata.?finalizers
-      message: "the accounts role changes spec.valuesFrom of a HelmRelease and nothing else"
+      message: "the accounts controller may change only spec.valuesFrom of a HelmRelease"
       reason: Forbidden
     - expression: >-
         variables.newValues.filter(v, !(v.kind == "Secret" && v.?valuesKey.orValue("") == "password" && v.name.startsWith(request.name + ".") && v.name.substring(size(request.name)).matches("^[.][^.]+[.]account$"))) == variables.oldValues.filter(v, !(v.kind == "Secret" && v.?valuesKey.orValue("") == "password" && v.name.startsWith(request.name + ".") && v.name.substring(size(request.name)).matches("^[.][^.]+[.]account$"))) &&
         variables.newValues.all(v, !(v.kind == "Secret" && v.?valuesKey.orValue("") == "password" && v.name.startsWith(request.name + ".") && v.name.substring(size(request.name)).matches("^[.][^.]+[.]account$")) || v.?targetPath.orValue("") != "" || v in variables.oldValues)
-      message: "in spec.valuesFrom of a HelmRelease the accounts role puts and takes the passwords of its own accounts only, each for one value"
+      message: "the accounts controller may add or remove only spec.valuesFrom entries for this release's account passwords, each with a targetPath"
       reason: Forbidden
-
-
 ---
 # Source: mintlog/templates/policies.yaml
-# Authors of kinds: what mintlog will not understand is said where a definition is applied. It is a warning and no refusal: a
-# definition belongs to its platform, whose upgrade must not fail by it. "mintlog definitions check" finds more.
+# Warns about an invalid spec.credentials. It does not deny, so that it cannot fail a platform upgrade.
+# "mintlog definitions check" runs more checks.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-definitions}
@@ -422,45 +400,35 @@ spec:
     - expression: 'size(variables.accounts) > 0 && variables.accounts.all(a, a.?kind.orValue("") in variables.needs && variables.needs[a.kind].all(f, f in a))'
       message: "mintlog will not serve this kind: each of spec.credentials.accounts needs a kind with its fields: ValuesMap (path), ValuesList (path, nameField), Static (name), Expression (expression) or Webhook (webhook)"
     - expression: 'variables.block.?valuesPath.orValue("_").startsWith("_")'
-      message: 'mintlog will not serve this kind: spec.credentials.valuesPath must begin with "_", for tenants may write all other values'
+      message: 'mintlog will not serve this kind: spec.credentials.valuesPath must begin with "_", because tenants may write all other values'
     - expression: >-
         !variables.schema.contains("\"properties\"") ||
         variables.accounts.all(a, [a.?path.orValue(""), a.?when.orValue("")].all(p, p == "" || p.split(".").all(name, variables.schema.contains("\"" + name + "\""))))
       message: "mintlog may find no accounts: a path or when in spec.credentials.accounts is not in spec.application.openAPISchema"
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: mintlog-account-secrets}
 spec: {policyName: mintlog-account-secrets, validationActions: [Deny, Audit]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: mintlog-grants}
 spec: {policyName: mintlog-grants, validationActions: [Deny, Audit]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: mintlog-records}
 spec: {policyName: mintlog-records, validationActions: [Deny, Audit]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: mintlog-applications}
 spec: {policyName: mintlog-applications, validationActions: [Deny, Audit]}
-
-
 ---
 # Source: mintlog/templates/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1

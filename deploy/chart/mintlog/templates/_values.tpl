@@ -1,0 +1,32 @@
+{{/* Completes and validates .Values. Every template includes it first. */}}
+{{- define "mintlog.values" -}}
+{{- $values := .Values }}
+{{- /* "helm upgrade --reuse-values" supplies the previous chart's defaults instead of this chart's. */}}
+{{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml }}
+{{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts")) }}
+{{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
+{{- end }}
+{{- if and $values.mode $values.shape (ne $values.mode $values.shape) }}
+{{- fail "shape is a deprecated name for mode: remove it" }}
+{{- end }}
+{{- $_ := set $values "mode" (coalesce $values.mode $values.shape (empty $values.stream.url | ternary "all" "parts")) }}
+{{- if and $values.victorialogs.bearerTokenSecret $values.victorialogs.basicAuthSecret }}
+{{- fail "set only one of victorialogs.bearerTokenSecret and victorialogs.basicAuthSecret" }}
+{{- end }}
+{{- range $part, $secret := $values.stream.credentials }}
+{{- if and $secret (get $values.stream.nkeys $part) }}
+{{- fail (printf "set only one of stream.nkeys.%s and stream.credentials.%s" $part $part) }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Adds missing keys, except inside Kubernetes structures, where the user may have removed one on purpose. */}}
+{{- define "mintlog.addDefaults" -}}
+{{- range $key, $default := .defaults }}
+{{- if not (hasKey $.values $key) }}
+{{- $_ := set $.values $key $default }}
+{{- else if and (kindIs "map" $default) (not (has $key (list "resources" "nodeSelector"))) }}
+{{- include "mintlog.addDefaults" (dict "values" (get $.values $key) "defaults" $default) }}
+{{- end }}
+{{- end }}
+{{- end -}}
