@@ -1,9 +1,9 @@
-# HelmRelease, as little of it as mintlog reads, for clusters without Flux. Where Flux is installed, leave this out.
+# A stub with the HelmRelease fields that mintlog reads. Do not apply it to a cluster that has, or will have, Flux.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: helmreleases.helm.toolkit.fluxcd.io
-  # With it went every object of its kind, and with the applications every account Secret: Helm leaves it.
+  # Deleting the CRD would delete every HelmRelease and its account Secrets.
   annotations: {helm.sh/resource-policy: keep}
 spec:
   group: helm.toolkit.fluxcd.io

@@ -1,7 +1,7 @@
 apiVersion: v2
 name: mintlog
-description: Credentials of a platform's applications - shown once, attributed by kube-apiserver's audit log
+description: Application passwords that are shown once, with every change attributed from the Kubernetes audit log
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.33.0-0"

@@ -1,2 +1,2 @@
-# What the chart is without a value.
+# The default values.
 {}

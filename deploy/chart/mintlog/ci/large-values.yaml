@@ -1,4 +1,4 @@
-# Several control-plane nodes on Talos, an external JetStream, an existing VictoriaLogs, certificates of one's own.
+# Several control-plane nodes on Talos, an external JetStream, an existing VictoriaLogs, and cert-manager.
 mode: parts
 image: {digest: "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}
 policies: {breakGlassGroup: "platform:break-glass"}
@@ -17,6 +17,7 @@ ingest:
 networkPolicies:
   enabled: true
   apiServers: [10.0.0.11/32, 10.0.0.12/32, 10.0.0.13/32]
+  fromEntities: [kube-apiserver, remote-node] # for Cilium, as on Cozystack; remove it on other networks
   metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
   stream: {namespace: nats, podLabels: {app.kubernetes.io/name: nats}}
 page:

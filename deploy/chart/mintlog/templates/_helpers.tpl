@@ -55,12 +55,21 @@ nodeSelector: {{ toJson . }}
 {{- with .Values.tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
+{{- with .Values.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* In mode "all" the pod runs where the audit log's files are. */}}
+{{- define "mintlog.placeAll" -}}
+{{- $from := eq .Values.ingest.source "files" | ternary .Values.ingest.files .Values }}
+{{- include "mintlog.place" (dict "Values" (dict "nodeSelector" $from.nodeSelector "tolerations" $from.tolerations "affinity" .Values.affinity)) }}
 {{- end -}}
 
 {{/* Labels and annotations of a part's pods. (dict "root" $ "part" "mint") */}}
 {{- define "mintlog.podMetadata" -}}
 labels:
-  {{- include "mintlog.labels" . | nindent 2 }}
+  {{- merge (include "mintlog.labels" . | fromYaml) (.root.Values.podLabels | default dict) | toYaml | nindent 2 }}
 {{- with .root.Values.podAnnotations }}
 annotations: {{ toJson . }}
 {{- end }}
@@ -77,25 +86,47 @@ topologySpreadConstraints:
         {{- include "mintlog.selector" . | nindent 8 }}
 {{- end -}}
 
-{{/* (dict "root" $ "resources" …) */}}
+{{- define "mintlog.env" -}}
+{{- if .root.Values.authorities.configMap }}
+- {name: MINTLOG_CA_DIR, value: /etc/mintlog/authorities}
+{{- end }}
+{{- if and (has .part (list "archiver" "all")) .root.Values.victorialogs.basicAuthSecret }}
+- name: MINTLOG_VICTORIALOGS_USERNAME
+  valueFrom: {secretKeyRef: {name: {{ .root.Values.victorialogs.basicAuthSecret }}, key: username}}
+{{- end }}
+{{- range .root.Values.extraEnv }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* They come last, so that they override the chart's arguments. (dict "root" $ "part" "mint") */}}
+{{- define "mintlog.extraArguments" -}}
+{{- range concat (.root.Values.extraArgs | default list) ((get .root.Values .part).extraArgs | default list) }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* (dict "root" $ "part" "mint") */}}
 {{- define "mintlog.container" -}}
 image: {{ include "mintlog.image" .root }}
 imagePullPolicy: {{ .root.Values.image.pullPolicy }}
 securityContext:
   {{- include "mintlog.containerSecurity" . | nindent 2 }}
-resources: {{ toJson .resources }}
-{{- if .root.Values.authorities.configMap }}
+resources: {{ toJson (get .root.Values .part).resources }}
+{{- if ne .part "page" }}
+{{- with include "mintlog.env" . | trim }}
 env:
-  - {name: SSL_CERT_DIR, value: /etc/mintlog/authorities}
+  {{- . | nindent 2 }}
 {{- end }}
-# /healthz answers when the part has begun, and asks nothing of the stream, VictoriaLogs or kube-apiserver. A start may
-# wait for NATS, or read the stream's store: it gives up by itself before ten minutes.
+{{- end }}
+# /healthz does not depend on NATS, VictoriaLogs or kube-apiserver. Startup may wait for NATS or load the stream, and times
+# out by itself within ten minutes.
 startupProbe:
   httpGet: {path: /healthz, port: metrics}
   periodSeconds: 2
   timeoutSeconds: 5
   failureThreshold: 300
-# Two minutes without an answer: on a node under load a part is slow, and to kill it makes the node slower.
+# Allows two minutes: restarting a slow pod would add load to an overloaded node.
 livenessProbe:
   httpGet: {path: /healthz, port: metrics}
   periodSeconds: 20
@@ -140,6 +171,11 @@ spec:
 - --nats={{ .root.Values.stream.url }}
 {{- if get .root.Values.stream.nkeys .part }}
 - --nats-nkey-file=/etc/mintlog/nats/nkey
+{{- else if get .root.Values.stream.credentials .part }}
+- --nats-credentials=/etc/mintlog/nats/creds
+{{- end }}
+{{- with .root.Values.stream.domain }}
+- --nats-domain={{ . }}
 {{- end }}
 {{- end -}}
 
@@ -155,14 +191,20 @@ spec:
 {{- if has .part (list "mint" "all") }}
 - {name: tls, mountPath: /etc/mintlog/tls, readOnly: true}
 {{- end }}
-{{- if get .root.Values.stream.nkeys .part }}
+{{- if or (get .root.Values.stream.nkeys .part) (get .root.Values.stream.credentials .part) }}
 - {name: nats, mountPath: /etc/mintlog/nats, readOnly: true}
 {{- end }}
-{{- if eq .part "archiver" }}
+{{- if or (eq .part "archiver") (and (eq .part "all") .root.Values.archiver.keySecret) }}
 - {name: key, mountPath: /etc/mintlog/archive, readOnly: true}
 {{- end }}
 {{- if .root.Values.authorities.configMap }}
 - {name: authorities, mountPath: /etc/mintlog/authorities, readOnly: true}
+{{- end }}
+{{- if and (has .part (list "archiver" "all")) (or .root.Values.victorialogs.bearerTokenSecret .root.Values.victorialogs.basicAuthSecret) }}
+- {name: victorialogs, mountPath: /etc/mintlog/victorialogs, readOnly: true}
+{{- end }}
+{{- range .root.Values.extraVolumeMounts }}
+- {{ toJson . }}
 {{- end }}
 {{- end -}}
 
@@ -175,13 +217,24 @@ spec:
 - name: nats
   secret: {secretName: {{ . }}, defaultMode: 0440, items: [{key: nkey, path: nkey}]}
 {{- end }}
-{{- if eq .part "archiver" }}
+{{- with get .root.Values.stream.credentials .part }}
+- name: nats
+  secret: {secretName: {{ . }}, defaultMode: 0440, items: [{key: creds, path: creds}]}
+{{- end }}
+{{- if or (eq .part "archiver") (and (eq .part "all") .root.Values.archiver.keySecret) }}
 - name: key
   secret: {secretName: {{ .root.Values.archiver.keySecret | default "mintlog-archive-key" }}, defaultMode: 0440, items: [{key: key, path: key}]}
 {{- end }}
 {{- with .root.Values.authorities.configMap }}
 - name: authorities
   configMap: {name: {{ . }}}
+{{- end }}
+{{- with and (has .part (list "archiver" "all")) (or .root.Values.victorialogs.bearerTokenSecret .root.Values.victorialogs.basicAuthSecret) }}
+- name: victorialogs
+  secret: {secretName: {{ . }}, defaultMode: 0440}
+{{- end }}
+{{- range .root.Values.extraVolumes }}
+- {{ toJson . }}
 {{- end }}
 {{- end -}}
 
@@ -192,15 +245,6 @@ spec:
 {{- $users = append $users (include "mintlog.user" (dict "root" $ "part" $part)) }}
 {{- end }}
 {{- $users | uniq | join "," }}
-{{- end -}}
-
-{{/* Not empty where the chart brings a custom resource: it is told to, or the cluster has none but the chart's own.
-     (dict "root" $ "name" "applicationdefinitions.cozystack.io" "wanted" "auto") */}}
-{{- define "mintlog.bringsCRD" -}}
-{{- if eq (toString .wanted) "auto" }}
-{{- $is := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" .name }}
-{{- if or (not $is) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $is) .root.Release.Name) }}yes{{ end }}
-{{- else if .wanted }}yes{{ end }}
 {{- end -}}
 
 {{/* The Services that kube-apiserver calls over TLS, as JSON. */}}

@@ -6,6 +6,12 @@
 {{- define "mintlog.auditMount" -}}
 - {name: audit, mountPath: {{ dir .Values.ingest.files.auditLog }}, readOnly: true}
 {{- end -}}
+{{- define "mintlog.auditArguments" -}}
+- --audit-log={{ .Values.ingest.files.auditLog }}
+{{- if ne .Values.ingest.files.format "plain" }}
+- --audit-log-format={{ .Values.ingest.files.format }}
+{{- end }}
+{{- end -}}
 
 {{/* What receives audit events mounts. */}}
 {{- define "mintlog.webhookVolumes" -}}
@@ -25,6 +31,9 @@
 - --{{ .prefix }}tls-private-key-file=/etc/mintlog/webhook-tls/tls.key
 - --{{ .prefix }}client-ca-file=/etc/mintlog/webhook-client-ca/ca.crt
 - --{{ .prefix }}set-aside=/var/lib/mintlog/set-aside
+{{- if ne .root.Values.ingest.webhook.format "plain" }}
+- --{{ .prefix }}format={{ .root.Values.ingest.webhook.format }}
+{{- end }}
 {{- range .root.Values.ingest.webhook.clientNames }}
 - {{ printf "--%sclient-name=%s" $.prefix . | toJson }}
 {{- end }}

@@ -14,6 +14,7 @@
 - accounts
 - --log-level={{ .root.Values.logLevel }}
 {{ include "mintlog.houseArguments" .root }}
+{{ include "mintlog.limitArguments" .root }}
 - --projector-service-account={{ include "mintlog.serviceAccount" (dict "root" .root "part" "projector") }}
 {{- end -}}
 
@@ -29,9 +30,7 @@
 - archive
 - --log-level={{ .root.Values.logLevel }}
 {{ include "mintlog.natsArguments" . }}
-- --victorialogs={{ .root.Values.victorialogs.url }}
-- --cluster={{ .root.Values.victorialogs.cluster }}
-- --key-file=/etc/mintlog/archive/key
+{{ include "mintlog.archiveArguments" .root }}
 {{- end -}}
 
 {{- define "mintlog.arguments.streams" -}}
@@ -49,4 +48,35 @@
 - --tls-private-key-file=/etc/mintlog/tls/tls.key
 - --retention={{ .Values.mint.retention }}
 - --attribution={{ .Values.mint.attribution }}
+{{- with .Values.mint.attributionDeadline }}
+- --attribution-deadline={{ . }}
+{{- end }}
+{{- with .Values.mint.frontProxyNames }}
+- {{ printf "--front-proxy-names=%s" (join "," .) | toJson }}
+{{- end }}
+{{ include "mintlog.limitArguments" . }}
+{{- end -}}
+
+{{- define "mintlog.limitArguments" -}}
+- --accounts-per-application={{ int .Values.accounts.limits.perApplication }}
+- --accounts-per-namespace={{ int .Values.accounts.limits.perNamespace }}
+{{- end -}}
+
+{{- define "mintlog.archiveArguments" -}}
+{{- $logs := .Values.victorialogs -}}
+- --cluster={{ $logs.cluster }}
+{{- with $logs.url }}
+- --victorialogs={{ . }}
+{{- end }}
+{{- with $logs.tenant }}
+- --victorialogs-tenant={{ kindIs "string" . | ternary . (int64 .) }}
+{{- end }}
+{{- if $logs.bearerTokenSecret }}
+- --victorialogs-bearer-token-file=/etc/mintlog/victorialogs/token
+{{- else if $logs.basicAuthSecret }}
+- --victorialogs-password-file=/etc/mintlog/victorialogs/password
+{{- end }}
+{{- if or (eq .Values.mode "parts") .Values.archiver.keySecret }}
+- --key-file=/etc/mintlog/archive/key
+{{- end }}
 {{- end -}}

@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- if .Values.alerts.enabled }}
 {{- /* files/alerts.yaml is deploy/alerts/mintlog.yaml. Only the age of passwords is put in. */}}
 {{- $seconds := mul .Values.alerts.passwordAgeDays 86400 }}

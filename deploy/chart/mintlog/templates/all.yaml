@@ -1,6 +1,47 @@
+{{- include "mintlog.values" . }}
 {{- if eq .Values.mode "all" }}
 {{- $files := eq .Values.ingest.source "files" }}
-{{- $part := dict "root" . "part" "all" "user" (ternary (int .Values.ingest.files.runAsUser) 65532 $files) "kubernetes" true }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
+{{- $user := ternary .Values.ingest.files.runAsUser .Values.all.runAsUser $files }}
+{{- if eq (toString $user) "auto" }}
+{{- $user = dig "spec" "template" "spec" "securityContext" "runAsUser" 65532 $live }}
+{{- end }}
+{{- $part := dict "root" . "part" "all" "user" (int $user) "kubernetes" true }}
+{{- /* The policy is immutable. Keeping an existing one lets Helm roll back to any earlier revision. */}}
+{{- $policy := .Values.all.podManagementPolicy }}
+{{- if and (not $policy) (include "mintlog.hasClusterAccess" .) }}
+{{- $policy = dig "spec" "podManagementPolicy" "Parallel" $live }}
+{{- end }}
+{{- $recreate := list }}
+{{- if and $live (eq $policy "OrderedReady") }}
+{{- $recreate = append $recreate "pre-rollback" }}
+{{- end }}
+{{- if and $live (or (ne $policy $live.spec.podManagementPolicy) (and (eq $policy "OrderedReady") (not $live.status.readyReplicas))) }}
+{{- $recreate = append $recreate "pre-upgrade" }}
+{{- end }}
+{{- with $recreate }}
+# An OrderedReady StatefulSet never replaces a pod that is not ready, and its policy cannot be changed. This empty hook has
+# the same name, so Helm deletes the StatefulSet, and then creates it again from the manifest. The volume claim is retained.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: mintlog
+  namespace: {{ $.Release.Namespace }}
+  annotations:
+    helm.sh/hook: {{ join "," . }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+spec:
+  replicas: 0
+  selector: {matchLabels: {app.kubernetes.io/name: mintlog-recreate}}
+  template:
+    metadata: {labels: {app.kubernetes.io/name: mintlog-recreate}}
+    spec:
+      {{- include "mintlog.pod" $part | nindent 6 }}
+      containers:
+        - name: mintlog
+          {{- include "mintlog.container" $part | nindent 10 }}
+---
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,8 +50,11 @@ metadata:
   labels:
     {{- include "mintlog.labels" $part | nindent 4 }}
 spec:
-  # The stream is this pod's own.
+  # The stream is embedded in this pod.
   replicas: 1
+  {{- with $policy }}
+  podManagementPolicy: {{ . }}
+  {{- end }}
   serviceName: mintlog-mint
   selector:
     matchLabels:
@@ -20,16 +64,11 @@ spec:
       {{- include "mintlog.podMetadata" $part | nindent 6 }}
     spec:
       {{- include "mintlog.pod" $part | nindent 6 }}
-      {{- if $files }}
-      nodeSelector: {{ toJson .Values.ingest.files.nodeSelector }}
-      tolerations: {{ toJson .Values.ingest.files.tolerations }}
-      {{- else }}
-      {{- include "mintlog.place" . | nindent 6 }}
-      {{- end }}
+      {{- include "mintlog.placeAll" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
       containers:
         - name: mintlog
-          {{- include "mintlog.container" (dict "root" . "resources" .Values.all.resources) | nindent 10 }}
+          {{- include "mintlog.container" $part | nindent 10 }}
           args:
             - all
             - --log-level={{ .Values.logLevel }}
@@ -37,17 +76,15 @@ spec:
             {{- include "mintlog.apiArguments" . | nindent 12 }}
             - --projector-service-account={{ include "mintlog.serviceAccount" (dict "root" . "part" "projector") }}
             - --own-user={{ include "mintlog.ownUsers" . }}
-            {{- with .Values.victorialogs.url }}
-            - --victorialogs={{ . }}
-            {{- end }}
-            - --cluster={{ .Values.victorialogs.cluster }}
+            {{- include "mintlog.archiveArguments" . | nindent 12 }}
             - --state=/var/lib/mintlog
             {{- include "mintlog.streamSizes" . | nindent 12 }}
             {{- if $files }}
-            - --audit-log={{ .Values.ingest.files.auditLog }}
+            {{- include "mintlog.auditArguments" . | nindent 12 }}
             {{- else }}
             {{- include "mintlog.webhookArguments" (dict "root" . "prefix" "webhook-") | nindent 12 }}
             {{- end }}
+            {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: api, containerPort: 6443}
             - {name: metrics, containerPort: 9404}
@@ -78,5 +115,5 @@ spec:
         {{- with .Values.all.storage.storageClassName }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ .Values.all.storage.size }}}}
+        resources: {requests: {storage: {{ include "mintlog.claimTemplateSize" (dict "root" . "live" $live) }}}}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- $part := dict "root" . "part" (ternary "all" "mint" (eq .Values.mode "all")) }}
 {{- $labels := include "mintlog.labels" $part }}
 apiVersion: v1
@@ -13,7 +14,9 @@ spec:
   ports:
     - {name: api, port: 443, targetPort: api}
 {{- $trusted := .Values.tls.caBundle }}
-{{- if eq .Values.tls.source "selfSigned" }}
+{{- if include "mintlog.jobGeneratesCertificates" . }}
+{{- $trusted = "" }}
+{{- else if eq .Values.tls.source "selfSigned" }}
 {{- /* The authority that the cluster has stays, so that kube-apiserver takes the certificate of before until the pods have
        the new one. */}}
 {{- $authority := genCAWithKey "mintlog" 7300 (genPrivateKey "ecdsa") }}
@@ -43,8 +46,7 @@ data:
 {{- end }}
 {{- end }}
 ---
-# Helm takes it away before everything else when mintlog is uninstalled, as it must be: while it stands and nothing
-# answers for it, no namespace of the cluster can be deleted.
+# Helm deletes this first on uninstall. An unavailable APIService blocks the deletion of every namespace.
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata:

@@ -1,6 +1,7 @@
-{{- if and (eq .Values.mode "parts") (not .Values.archiver.keySecret) }}
-{{- $is := lookup "v1" "Secret" .Release.Namespace "mintlog-archive-key" }}
-# Signs what goes into VictoriaLogs. It is made once, and outlives the release: with another key the public one is another.
+{{- include "mintlog.values" . }}
+{{- $live := lookup "v1" "Secret" .Release.Namespace "mintlog-archive-key" }}
+{{- if and (include "mintlog.providesSigningKey" .) (not (include "mintlog.isForeign" (dict "root" . "live" $live))) }}
+# Signs the archive. It is generated once and outlives the release, so that the public key stays the same.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -8,8 +9,11 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "mintlog.labels" (dict "root" . "part" "archiver") | nindent 4 }}
-  annotations: {helm.sh/resource-policy: keep}
+  annotations:
+    {{- include "mintlog.keep" . | nindent 4 }}
 type: Opaque
+{{- if include "mintlog.hasClusterAccess" . }}
 data:
-  key: {{ dig "data" "key" (genPrivateKey "ed25519" | b64enc) $is }}
+  key: {{ dig "data" "key" (genPrivateKey "ed25519" | b64enc) $live }}
+{{- end }}
 {{- end }}

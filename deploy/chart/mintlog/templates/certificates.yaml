@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- if eq .Values.tls.source "certManager" }}
 {{- $labels := include "mintlog.labels" (dict "root" . "part" "certificates") }}
 {{- $issuer := .Values.tls.certManager.issuerRef }}

@@ -1,6 +1,38 @@
-{{- range $file, $name := dict "applicationDefinitions" "applicationdefinitions.cozystack.io" "helmReleases" "helmreleases.helm.toolkit.fluxcd.io" }}
-{{- if include "mintlog.bringsCRD" (dict "root" $ "name" $name "wanted" (get $.Values.crds $file)) }}
+{{- include "mintlog.values" . }}
+{{- if include "mintlog.bringsDefinitionCRD" . }}
 ---
-{{ $.Files.Get (printf "files/%s.yaml" (lower $file)) }}
+{{ include "mintlog.keptFile" (dict "root" . "file" "applicationdefinitions") }}
 {{- end }}
+{{- if include "mintlog.bringsCRD" (dict "root" . "name" "helmreleases.helm.toolkit.fluxcd.io" "wanted" .Values.crds.helmReleases "ownerAPI" "source.toolkit.fluxcd.io/v1") }}
+---
+{{ include "mintlog.keptFile" (dict "root" . "file" "helmreleases") }}
+{{- end }}
+{{- if .Values.policies.enabled }}
+---
+# "helm rollback" and manifests that were rendered earlier cannot check who owns a CRD now. This policy stops them from
+# replacing Flux's or Cozystack's generated schema, which describes apiVersion, with mintlog's, which does not.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: mintlog-crds}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apiextensions.k8s.io]
+        apiVersions: [v1]
+        resources: [customresourcedefinitions]
+        resourceNames: [applicationdefinitions.cozystack.io, helmreleases.helm.toolkit.fluxcd.io]
+        operations: [UPDATE]
+  variables:
+    - name: generated
+      expression: '[oldObject, object].map(o, dyn(o).spec.versions.exists(v, v.schema.openAPIV3Schema.?properties.?apiVersion.?description.hasValue()))'
+  validations:
+    - expression: '!variables.generated[0] || variables.generated[1] || !("helm.sh/resource-policy" in dyn(object).metadata.?annotations.orValue({}))'
+      message: "mintlog's stub must not replace this CRD: disable it under crds in the chart values, and upgrade instead of rolling back"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: mintlog-crds}
+spec: {policyName: mintlog-crds, validationActions: [Deny]}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- if eq .Values.mode "parts" }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $part := dict "root" . "part" "ingest" "user" (ternary (int .Values.ingest.files.runAsUser) 65532 $files) "kubernetes" false }}
@@ -34,7 +35,7 @@ spec:
       terminationGracePeriodSeconds: 45
       containers:
         - name: ingest
-          {{- include "mintlog.container" (dict "root" . "resources" .Values.ingest.resources) | nindent 10 }}
+          {{- include "mintlog.container" $part | nindent 10 }}
           args:
             - ingest
             {{- if not $files }}
@@ -43,11 +44,12 @@ spec:
             - --log-level={{ .Values.logLevel }}
             {{- include "mintlog.natsArguments" $part | nindent 12 }}
             {{- if $files }}
-            - --audit-log={{ .Values.ingest.files.auditLog }}
+            {{- include "mintlog.auditArguments" . | nindent 12 }}
             - --state=/var/lib/mintlog
             {{- else }}
             {{- include "mintlog.webhookArguments" (dict "root" . "prefix" "") | nindent 12 }}
             {{- end }}
+            {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 9404}
             {{- if not $files }}
@@ -80,7 +82,7 @@ spec:
         {{- include "mintlog.volumes" $part | nindent 8 }}
 {{- if not $files }}
 ---
-# What kube-apiserver cannot hand over it keeps for some minutes and then drops.
+# kube-apiserver drops events that it cannot deliver within about 80 seconds.
 {{ include "mintlog.disruptionBudget" $part }}
 {{- end }}
 {{- end }}
@@ -94,6 +96,9 @@ metadata:
   labels:
     {{- include "mintlog.labels" (dict "root" . "part" "ingest") | nindent 4 }}
 spec:
+  {{- with .Values.ingest.webhook.clusterIP }}
+  clusterIP: {{ quote . }}
+  {{- end }}
   selector:
     {{- include "mintlog.selector" (dict "root" . "part" (ternary "all" "ingest" (eq .Values.mode "all"))) | nindent 4 }}
   ports:

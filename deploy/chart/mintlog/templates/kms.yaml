@@ -1,12 +1,13 @@
+{{- include "mintlog.values" . }}
 {{- if .Values.kms.enabled }}
 {{- if not (or .Values.kms.host .Values.kms.allowedHosts) }}
-{{- fail "kms.host is needed: the HOST:PORT of the KMS" }}
+{{- fail "kms.host must be set to the HOST:PORT of the KMS" }}
 {{- end }}
 {{- $part := dict "root" . "part" "kms" "user" 65532 "kubernetes" true }}
 {{- $name := include "mintlog.serviceAccount" $part }}
 {{- $subject := list (dict "kind" "ServiceAccount" "name" $name "namespace" .Release.Namespace) | toJson }}
 {{- if .Values.crds.kmsSecrets }}
-{{ .Files.Get "files/kmssecrets.yaml" }}
+{{ include "mintlog.keptFile" (dict "root" . "file" "kmssecrets") }}
 ---
 {{- end }}
 apiVersion: v1
@@ -57,8 +58,8 @@ rules:
 {{- end }}
 {{- if .Values.policies.enabled }}
 ---
-# RBAC cannot narrow create to a name, and whoever may create Secrets and read one by name gets any ServiceAccount's
-# token: he creates a Secret of that type, and kube-controller-manager puts the token in.
+# RBAC cannot restrict create to a name. Without this policy the controller could obtain any ServiceAccount's token by
+# creating a Secret of that type.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-kms-targets}
@@ -76,15 +77,15 @@ spec:
     - {name: source, expression: 'variables.newLabels[?"kmssecret.secrets.lux.network/source"].orValue("")'}
   validations:
     - expression: 'request.operation != "DELETE"'
-      message: "kms deletes no Secret"
+      message: "the KMSSecret controller must not delete Secrets"
       reason: Forbidden
     - expression: >-
         request.operation == "DELETE" || variables.source != "" && variables.oldLabels[?"kmssecret.secrets.lux.network/source"].orValue("") == variables.source &&
         [variables.newLabels, variables.oldLabels].all(l, l[?"app.kubernetes.io/managed-by"].orValue("") == "lux-kms-operator")
-      message: "kms writes only Secrets that are marked as those of a KMSSecret"
+      message: "the KMSSecret controller may write only Secrets that are marked as those of a KMSSecret"
       reason: Forbidden
     - expression: 'object == null || !(object.type in ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"])'
-      message: "kms makes no Secret that gives access to the cluster"
+      message: "the KMSSecret controller must not create a Secret that gives access to the cluster"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -106,7 +107,7 @@ spec:
     - expression: >-
         object.spec.managedSecretReference.?secretNamespace.orValue("") in ["", request.namespace] &&
         object.spec.authentication.universalAuth.?credentialsRef.secretNamespace.orValue("") in ["", request.namespace]
-      message: "a KMSSecret reads and writes Secrets of its own namespace only: leave secretNamespace out"
+      message: "a KMSSecret reads and writes Secrets of its own namespace only: omit secretNamespace"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -114,7 +115,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata: {name: mintlog-kmssecrets}
 spec: {policyName: mintlog-kmssecrets, validationActions: [Deny]}
 ---
-# The operator tries at its start whether the first is in force.
+# For the startup probe of mintlog-kms-targets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: mintlog-policy-probe-kms, namespace: {{ .Release.Namespace }}}
@@ -130,7 +131,7 @@ metadata:
   labels:
     {{- include "mintlog.labels" $part | nindent 4 }}
 spec:
-  # One is enough: while none runs the Secrets stay as they are. Two would do no harm, and ask the KMS twice.
+  # Secrets keep their data while the controller is down, so one replica is enough.
   replicas: 1
   strategy: {type: Recreate}
   selector:
@@ -138,17 +139,13 @@ spec:
       {{- include "mintlog.selector" $part | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "mintlog.labels" $part | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "mintlog.podMetadata" $part | nindent 6 }}
     spec:
       {{- include "mintlog.pod" $part | nindent 6 }}
       {{- include "mintlog.place" . | nindent 6 }}
       containers:
         - name: kms
-          {{- include "mintlog.container" (dict "root" . "resources" .Values.kms.resources) | nindent 10 }}
+          {{- include "mintlog.container" $part | nindent 10 }}
           args:
             - kms
             - --log-level={{ .Values.logLevel }}
@@ -161,6 +158,15 @@ spec:
             {{- with .Values.kms.allowedHosts }}
             - --allowed-hosts={{ join "," . }}
             {{- end }}
+            {{- range $namespace, $paths := .Values.kms.allowedPaths }}
+            {{- range $paths }}
+            - {{ printf "--allowed-path=%s=%s" $namespace . | toJson }}
+            {{- end }}
+            {{- end }}
+            {{- if .Values.kms.requireTLS }}
+            - --require-tls
+            {{- end }}
+            {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 9404}
           {{- with include "mintlog.mounts" $part | trim }}

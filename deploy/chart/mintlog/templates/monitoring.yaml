@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- if .Values.serviceMonitor.enabled }}
 {{- $part := dict "root" . "part" "metrics" }}
 # No traffic goes through it: it is where Prometheus finds the pods.
@@ -33,5 +34,6 @@ spec:
       {{- include "mintlog.selector" $part | nindent 6 }}
   podTargetLabels: [app.kubernetes.io/component]
   endpoints:
-    - {port: metrics, path: /metrics, interval: {{ .Values.serviceMonitor.interval }}}
+    # Without honorLabels the target's namespace would replace the namespace label of each credential.
+    - {port: metrics, path: /metrics, honorLabels: true, interval: {{ .Values.serviceMonitor.interval }}}
 {{- end }}

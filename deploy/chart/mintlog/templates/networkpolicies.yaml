@@ -1,6 +1,7 @@
+{{- include "mintlog.values" . }}
 {{- if .Values.networkPolicies.enabled }}
 {{- $pods := dict "app.kubernetes.io/name" "mintlog" "app.kubernetes.io/instance" .Release.Name }}
-# Nobody reaches a pod of mintlog, but for what follows.
+# Denies all incoming connections that the following rules do not allow.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -18,6 +19,25 @@ spec:
     {{- else }} []
     {{- end }}
 {{- range $port, $parts := dict "api" (list "mint" "all") "audit" (list "ingest" "all") }}
+{{- with $.Values.networkPolicies.fromEntities }}
+---
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
+metadata:
+  name: mintlog-{{ $port }}-from-apiservers
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "mintlog.labels" (dict "root" $ "part" "network") | nindent 4 }}
+spec:
+  endpointSelector:
+    matchLabels: {{ toJson $pods }}
+    matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: {{ toJson $parts }}}]
+  ingress:
+    - fromEntities: {{ toJson . }}
+      toPorts: [{ports: [{protocol: TCP, port: {{ $port }}}]}]
+{{- end }}
+{{- /* A rule without sources would admit everyone. */}}
+{{- if $.Values.networkPolicies.apiServers }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -37,6 +57,7 @@ spec:
         - ipBlock: {cidr: {{ toJson . }}}
         {{- end }}
       ports: [{protocol: TCP, port: {{ $port }}}]
+{{- end }}
 {{- end }}
 {{- with .Values.networkPolicies.stream }}
 {{- if .podLabels }}

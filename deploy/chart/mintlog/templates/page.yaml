@@ -1,8 +1,8 @@
+{{- include "mintlog.values" . }}
 {{- if .Values.page.enabled }}
 {{- $part := dict "root" . "part" "page" "user" 65532 "kubernetes" false }}
 {{- $namespace := .Values.page.namespace | default .Release.Namespace }}
-# All of it lies in one namespace: a gateway may take a host's routes from the dashboard's alone, and a route reaches the
-# Services of its own.
+# All objects share a namespace: a gateway may accept routes only from the dashboard's, and a route needs a local Service.
 {{- with .Values.page }}
 apiVersion: apps/v1
 kind: Deployment
@@ -25,11 +25,12 @@ spec:
       {{- include "mintlog.spread" $part | nindent 6 }}
       containers:
         - name: page
-          {{- include "mintlog.container" (dict "root" $ "resources" .resources) | nindent 10 }}
+          {{- include "mintlog.container" $part | nindent 10 }}
           args:
             - page
             - --log-level={{ $.Values.logLevel }}
             - --path={{ .path }}
+            {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 9404}
             - {name: http, containerPort: 8080}
@@ -48,7 +49,7 @@ spec:
   ports:
     - {name: http, port: 80, targetPort: http}
 ---
-# It asks nobody for anything.
+# The web UI makes no outgoing connections.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

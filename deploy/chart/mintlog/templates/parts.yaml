@@ -1,3 +1,4 @@
+{{- include "mintlog.values" . }}
 {{- if eq .Values.mode "parts" }}
 {{- $root := . }}
 {{- /* What is due when a part ends: the mint server answers what it began, the accounts role finishes an application. */}}
@@ -19,7 +20,7 @@ metadata:
     {{- include "mintlog.labels" $part | nindent 4 }}
 spec:
   replicas: {{ $values.replicas }}
-  # A mint goes on being answered while a mint server is replaced.
+  # The API stays available during a rollout.
   strategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: {{ ternary 0 1 $serves }}, maxSurge: 1}}
   selector:
     matchLabels:
@@ -34,9 +35,10 @@ spec:
       terminationGracePeriodSeconds: {{ get $grace $name }}
       containers:
         - name: {{ $name }}
-          {{- include "mintlog.container" (dict "root" $root "resources" $values.resources) | nindent 10 }}
+          {{- include "mintlog.container" $part | nindent 10 }}
           args:
             {{- include (printf "mintlog.arguments.%s" $name) $part | nindent 12 }}
+            {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 9404}
             {{- if $serves }}
@@ -54,6 +56,6 @@ spec:
       {{- end }}
 {{- end }}
 ---
-# While nothing answers for the API, no namespace of the cluster can be deleted.
+# An unavailable APIService blocks the deletion of every namespace.
 {{ include "mintlog.disruptionBudget" (dict "root" $root "part" "mint") }}
 {{- end }}

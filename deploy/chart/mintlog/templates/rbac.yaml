@@ -1,6 +1,7 @@
+{{- include "mintlog.values" . }}
 {{- /* deploy/rbac is the list of what each part may do; here only names are put in. */}}
 {{- if ne (len (values .Values.serviceAccounts | uniq)) (len .Values.serviceAccounts) }}
-{{- fail "serviceAccounts: two parts have one name: they would be one identity, with what both may do" }}
+{{- fail "serviceAccounts: names must be distinct, or components would share their permissions" }}
 {{- end }}
 {{- $parts := list "mint" "accounts" "projector" "ingest" "archiver" "streams" }}
 {{- $seen := dict }}
@@ -37,6 +38,13 @@
 {{- $labels := fromYaml (include "mintlog.labels" (dict "root" $ "part" "access")) }}
 {{- $_ := set $o.metadata "labels" (merge ($o.metadata.labels | default dict) $labels) }}
 {{- $key := printf "%s %s" $o.kind $o.metadata.name }}
+{{- if eq $key "ConfigMap mintlog-seals" }}
+{{- /* It outlives the release. A release with another name uses it without owning it. */}}
+{{- $_ := set $o.metadata "annotations" (include "mintlog.keep" $ | fromYaml) }}
+{{- if include "mintlog.isForeign" (dict "root" $ "live" (lookup "v1" "ConfigMap" $.Release.Namespace $o.metadata.name)) }}
+{{- $_ := set $seen $key true }}
+{{- end }}
+{{- end }}
 {{- if not (hasKey $seen $key) }}
 {{- $_ := set $seen $key true }}
 ---
