@@ -32,6 +32,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.Preconditions{}.OpenAPIModelName():        schema_mintlog_mint_api_v1alpha1_Preconditions(ref),
 		v1alpha1.RevokeSpec{}.OpenAPIModelName():           schema_mintlog_mint_api_v1alpha1_RevokeSpec(ref),
 		v1alpha1.RevokeStatus{}.OpenAPIModelName():         schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref),
+		v1alpha1.Writer{}.OpenAPIModelName():               schema_mintlog_mint_api_v1alpha1_Writer(ref),
 		v1.APIGroup{}.OpenAPIModelName():                   schema_pkg_apis_meta_v1_APIGroup(ref),
 		v1.APIGroupList{}.OpenAPIModelName():               schema_pkg_apis_meta_v1_APIGroupList(ref),
 		v1.APIResource{}.OpenAPIModelName():                schema_pkg_apis_meta_v1_APIResource(ref),
@@ -105,7 +106,7 @@ func schema_mintlog_mint_api_v1alpha1_ApplicationReference(ref common.ReferenceC
 					},
 					"name": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The application's name, without the prefix that its release bears.",
+							Description: "The application's name, without the release prefix.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -120,7 +121,7 @@ func schema_mintlog_mint_api_v1alpha1_Credential(ref common.ReferenceCallback) c
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "A Credential is the read view of one account of an application: which login it is, how its password came about, and who changed it. It is named <release>.<account>, has no storage of its own, and never shows a password or a stored form of one. Whoever may get credentials in the namespace reads all of it, the names in the history included. Its metadata.uid and metadata.resourceVersion are those of the Secret behind it. To get a new password, create its subresource mint; to shut everybody out, create its subresource revoke.",
+				Description: "Credential is a read-only view of one account of an application: its username, the origin of its password, and who changed it. It is named <release>.<account>, is computed from the account Secret, and never contains a password or a hash. Anyone who can get credentials in the namespace can read all of it, including the usernames in the history. Create the mint subresource to get a new password, or the revoke subresource to invalidate the current one.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"kind": {
@@ -139,21 +140,21 @@ func schema_mintlog_mint_api_v1alpha1_Credential(ref common.ReferenceCallback) c
 					},
 					"metadata": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Standard object metadata. uid is the identity of the account: it changes when the application is deleted and created again.",
+							Description: "Standard object metadata. uid and resourceVersion are those of the account Secret. The uid changes when the application is deleted and recreated.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1.ObjectMeta{}.OpenAPIModelName()),
 						},
 					},
 					"spec": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What the account is. It follows from the application and is not written through this API.",
+							Description: "Describes the account. It is derived from the application and cannot be set through this API.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.CredentialSpec{}.OpenAPIModelName()),
 						},
 					},
 					"status": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What is known of the account's password and of the operations on it.",
+							Description: "The state of the password and its recent history.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.CredentialStatus{}.OpenAPIModelName()),
 						},
@@ -170,7 +171,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialList(ref common.ReferenceCallbac
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "CredentialList is a list of credentials of one namespace.",
+				Description: "CredentialList is a list of credentials.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"kind": {
@@ -196,7 +197,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialList(ref common.ReferenceCallbac
 					},
 					"items": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The credentials, ordered by name. Accounts that have no password yet and none seeded are not among them; they can be minted all the same.",
+							Description: "The credentials, ordered by namespace and name. A declared account without a Secret is not listed, but can be minted.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -220,7 +221,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialMint(ref common.ReferenceCallbac
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "A CredentialMint asks for a new password, made by the server and shown in the answer, once. Create it at the subresource mint of a credential. Nothing but apiVersion and kind needs to be filled in. The answer says that the password is stored; when the application has taken it over is another matter.",
+				Description: "CredentialMint requests a new password, which the server generates and returns once. Post it to the mint subresource of a credential. Only apiVersion and kind are required. Success means that the password is stored; the application may apply it later.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"kind": {
@@ -239,21 +240,21 @@ func schema_mintlog_mint_api_v1alpha1_CredentialMint(ref common.ReferenceCallbac
 					},
 					"metadata": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Standard object metadata. A name may be given if it is the credential's.",
+							Description: "Standard object metadata. If a name is set, it must be the credential's.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1.ObjectMeta{}.OpenAPIModelName()),
 						},
 					},
 					"spec": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What is asked for.",
+							Description: "The parameters of the request.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.MintSpec{}.OpenAPIModelName()),
 						},
 					},
 					"status": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The answer. What a request holds here is ignored.",
+							Description: "The result. Ignored in requests.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.MintStatus{}.OpenAPIModelName()),
 						},
@@ -270,7 +271,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialRevoke(ref common.ReferenceCallb
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "A CredentialRevoke asks that the account's password be replaced by one that nobody sees. Create it at the subresource revoke of a credential. Nothing but apiVersion and kind needs to be filled in. The answer says that the replacement is stored; when the application has taken it over, and whether sessions that are open stay open, is another matter.",
+				Description: "CredentialRevoke replaces an account's password with one that nobody sees. Post it to the revoke subresource of a credential. Only apiVersion and kind are required. Success means that the replacement is stored; the application may apply it later, and open sessions may stay open.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"kind": {
@@ -289,21 +290,21 @@ func schema_mintlog_mint_api_v1alpha1_CredentialRevoke(ref common.ReferenceCallb
 					},
 					"metadata": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Standard object metadata. A name may be given if it is the credential's.",
+							Description: "Standard object metadata. If a name is set, it must be the credential's.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1.ObjectMeta{}.OpenAPIModelName()),
 						},
 					},
 					"spec": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What is asked for.",
+							Description: "The parameters of the request.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.RevokeSpec{}.OpenAPIModelName()),
 						},
 					},
 					"status": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The answer. What a request holds here is ignored.",
+							Description: "The result. Ignored in requests.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.RevokeStatus{}.OpenAPIModelName()),
 						},
@@ -320,26 +321,33 @@ func schema_mintlog_mint_api_v1alpha1_CredentialSpec(ref common.ReferenceCallbac
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "CredentialSpec says what the account is.",
+				Description: "CredentialSpec describes an account.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"application": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The application that the account is a login of.",
+							Description: "The application that the account belongs to.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.ApplicationReference{}.OpenAPIModelName()),
 						},
 					},
 					"username": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The name to log in with, as the application declares it.",
+							Description: "The login name, as declared by the application.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"format": {
 						SchemaProps: spec.SchemaProps{
-							Description: "How the current password is stored: scram-sha-256, mysql-native, sha256, apr1, bcrypt, plaintext, or the name of a format of the platform's own.",
+							Description: "The format of the stored password: scram-sha-256, mysql-native, sha256, apr1, bcrypt, plaintext, or the name of a webhook format.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"nextFormat": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The format that the ApplicationDefinition currently specifies, which the next mint uses. Absent if the kind is not served.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -356,19 +364,19 @@ func schema_mintlog_mint_api_v1alpha1_CredentialStatus(ref common.ReferenceCallb
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "CredentialStatus is what is known of the account's password and of the operations on it.",
+				Description: "CredentialStatus is the state of an account's password and its recent history.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"password": {
 						SchemaProps: spec.SchemaProps{
-							Description: "How the current password came about.",
+							Description: "The origin of the current password.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.PasswordStatus{}.OpenAPIModelName()),
 						},
 					},
 					"engine": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Whether the application checks logins by that password yet.",
+							Description: "Whether the application has applied the current password.",
 							Ref:         ref(v1alpha1.EngineStatus{}.OpenAPIModelName()),
 						},
 					},
@@ -379,7 +387,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialStatus(ref common.ReferenceCallb
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "The newest operations on the account, at most ten, newest first. That an operation happened, which one, and when stands in the account's own record; who asked for it comes from the audit log of the Kubernetes API server.",
+							Description: "The last ten operations, newest first. The operation and its time come from the account's ledger; the user comes from the Kubernetes audit log.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -397,7 +405,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialStatus(ref common.ReferenceCallb
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "Warnings: where the account's record and the audit log disagree, or why the account cannot be minted. Empty is good.",
+							Description: "Discrepancies between the ledger, the Secret and the audit log, and reasons why the account cannot be minted. Empty for a healthy account.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -408,11 +416,29 @@ func schema_mintlog_mint_api_v1alpha1_CredentialStatus(ref common.ReferenceCallb
 							},
 						},
 					},
+					"writers": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "With an OutOfBand finding, the users who may have written the password: the last five, except those whose writes are known to have left it unchanged. If there are several, each is a candidate.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.Writer{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
 				},
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.EngineStatus{}.OpenAPIModelName(), v1alpha1.Finding{}.OpenAPIModelName(), v1alpha1.Operation{}.OpenAPIModelName(), v1alpha1.PasswordStatus{}.OpenAPIModelName()},
+			v1alpha1.EngineStatus{}.OpenAPIModelName(), v1alpha1.Finding{}.OpenAPIModelName(), v1alpha1.Operation{}.OpenAPIModelName(), v1alpha1.PasswordStatus{}.OpenAPIModelName(), v1alpha1.Writer{}.OpenAPIModelName()},
 	}
 }
 
@@ -420,12 +446,12 @@ func schema_mintlog_mint_api_v1alpha1_EngineStatus(ref common.ReferenceCallback)
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "EngineStatus says whether the application checks logins by the newest password, on the word of the operator that runs its engine. It is found out at each read.",
+				Description: "EngineStatus says whether the application has applied the current password, as reported by its operator. It is computed on every read.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"state": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Applied: logins are checked by it. Pending: not yet; the old password works until then. Failed: the engine's operator could not apply it, and may try again. Unknown: nobody can say; try to log in.",
+							Description: "Applied: the password is in effect. Pending: the previous password is still in effect. Failed: the operator could not apply the password and may retry. Unknown: no status is available; test by logging in.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -433,14 +459,14 @@ func schema_mintlog_mint_api_v1alpha1_EngineStatus(ref common.ReferenceCallback)
 					},
 					"revision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The revision of the operation that this is about: the newest.",
+							Description: "The revision that the state refers to, which is always the latest.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"message": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Why it is so, for people. Absent where the state says it all.",
+							Description: "Human-readable details about the state.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -456,12 +482,12 @@ func schema_mintlog_mint_api_v1alpha1_Finding(ref common.ReferenceCallback) comm
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "A Finding is a warning: the account's record and the audit log disagree, or the account cannot be minted.",
+				Description: "Finding reports a discrepancy between the ledger, the Secret and the audit log, or that the account cannot be minted.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"type": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Unattributed: an operation did not pass the audit log, or the log lost it. Mismatch: the log has another user under the operation's audit id. Conflict: the log contradicts itself about the operation. Skewed: all agrees but the time. Uncommitted: the log reports a success that the account does not have. OutOfBand: the stored password is not what the newest operation wrote. Restored: the account's Secret was recreated with its old contents. BrokenLedger: the account's record of its operations is not readable. Gap: part of the log is known to be missing where an unattributed operation lies. NotServed: the platform's definition of the application's kind is broken or gone, so that the account cannot be minted; it can be revoked.",
+							Description: "Unattributed: the operation has no audit event. Mismatch: the audit log has a different user under the operation's audit ID. Conflict: requests by different users match the operation. Skewed: an audit event matches in everything but its time. Uncommitted: the audit log reports a successful operation that is not in the ledger. OutOfBand: the stored password is not the one that the latest operation wrote. Restored: the account Secret was recreated from a copy. BrokenLedger: the ledger cannot be parsed. Gap: an unattributed operation falls in a known gap in the audit log. NotServed: the kind's ApplicationDefinition is invalid or missing, so the account can be revoked but not minted.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -469,21 +495,28 @@ func schema_mintlog_mint_api_v1alpha1_Finding(ref common.ReferenceCallback) comm
 					},
 					"revision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The revision of the operation concerned; absent where there is none.",
+							Description: "The revision of the affected operation, if any.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"by": {
 						SchemaProps: spec.SchemaProps{
-							Description: "OutOfBand: who wrote the account's Secret last, by the audit log; absent where it names nobody.",
+							Description: "For OutOfBand, the user that the direct write ran as. Set only if there is exactly one candidate; see status.writers.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"impersonatedBy": {
+						SchemaProps: spec.SchemaProps{
+							Description: "For OutOfBand, the authenticated user, if the direct write used impersonation.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"message": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What was found, for people.",
+							Description: "A human-readable description of the finding.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -500,12 +533,12 @@ func schema_mintlog_mint_api_v1alpha1_MintSpec(ref common.ReferenceCallback) com
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "MintSpec says what a mint asks for.",
+				Description: "MintSpec holds the parameters of a mint.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"preconditions": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What must be true of the account, or nothing is done and the answer is 409 Conflict.",
+							Description: "Conditions that must hold, or the request fails with 409 Conflict and changes nothing.",
 							Ref:         ref(v1alpha1.Preconditions{}.OpenAPIModelName()),
 						},
 					},
@@ -521,26 +554,26 @@ func schema_mintlog_mint_api_v1alpha1_MintStatus(ref common.ReferenceCallback) c
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "MintStatus answers a mint.",
+				Description: "MintStatus is the result of a mint.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"username": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The name to log in with.",
+							Description: "The login name.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"password": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The new password, at least 32 characters. It is kept nowhere: this answer is the one place where it stands. Absent in the answer to a dry run.",
+							Description: "The new password, at least 32 characters long. This API returns it only in this response. Absent for a dry run.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"id": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Identifies the operation in the credential's history. Absent in the answer to a dry run.",
+							Description: "The operation's ID in the credential's history. Absent for a dry run.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -554,7 +587,7 @@ func schema_mintlog_mint_api_v1alpha1_MintStatus(ref common.ReferenceCallback) c
 					},
 					"at": {
 						SchemaProps: spec.SchemaProps{
-							Description: "When the password was stored, in microseconds by the mint server's clock.",
+							Description: "When the password was stored, by the mint server's clock.",
 							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
 						},
 					},
@@ -570,12 +603,12 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "An Operation changed the account's password.",
+				Description: "Operation is one change of an account's password.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"id": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Identifies the operation: 128 random bits in hexadecimal. The newest operation's id is what scripts should give as a precondition of the next.",
+							Description: "The operation's ID, 128 random bits in hexadecimal. Scripts should pass the latest ID as a precondition of the next operation.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -583,7 +616,7 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 					},
 					"revision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "One more than the operation before, beginning at 1.",
+							Description: "The operation's sequence number, starting at 1.",
 							Default:     0,
 							Type:        []string{"integer"},
 							Format:      "int64",
@@ -591,7 +624,7 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 					},
 					"operation": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Create and Migrate are the platform's own doing. Mint made a new password and showed it once. Revoke made one that nobody saw.",
+							Description: "Create: the platform seeded the account. Migrate: an existing password was imported. Mint: a password was generated and returned once. Revoke: a password was generated and discarded.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -599,27 +632,27 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 					},
 					"at": {
 						SchemaProps: spec.SchemaProps{
-							Description: "When the new password was stored, in microseconds by the mint server's clock.",
+							Description: "When the password was stored, by the mint server's clock.",
 							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
 						},
 					},
 					"by": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The user on whose behalf the request ran, as the audit log has it. Absent unless attribution is AuditLog.",
+							Description: "The user that the request ran as, according to the audit log. Set only if attribution is AuditLog.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"impersonatedBy": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The user who really authenticated, if the request ran on behalf of another. Absent where the log contradicts itself in this (see findings).",
+							Description: "The authenticated user, if the request used impersonation. Absent if the operation has a Conflict finding.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"attribution": {
 						SchemaProps: spec.SchemaProps{
-							Description: "On whose word the name stands. AuditLog: on the API server's audit log. Platform: there was no request. Pending: the log's event has not come yet. Unattributed: none came within two minutes; see findings. Expired: no event is known, and the operation is older than what the platform retains of the log.",
+							Description: "The source of the username. AuditLog: the Kubernetes audit log. Platform: the operation had no request. Pending: the audit event has not arrived yet. Unattributed: no event arrived within the attribution deadline, two minutes by default; see findings. Expired: no event is known, and the operation is older than the log's retention period.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -627,14 +660,14 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 					},
 					"logged": {
 						SchemaProps: spec.SchemaProps{
-							Description: "True if the audit log had the request, and who asked, before the password changed. Absent where the platform does not wait for that.",
+							Description: "True if the request and its user were in the audit log before the password changed. Set only in strict mode.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},
 					},
 					"response": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What the log says of the answer. Success: it was sent. Unknown: the operation took effect and its answer may never have arrived; whoever needs the password mints again. Absent where nothing is known.",
+							Description: "The response according to the audit log. Success: it was sent. Unknown: the operation took effect, but the client may not have received the password; mint again if it is needed. Absent if the operation is not attributed.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -652,32 +685,32 @@ func schema_mintlog_mint_api_v1alpha1_PasswordStatus(ref common.ReferenceCallbac
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "PasswordStatus says how the current password came about.",
+				Description: "PasswordStatus describes the stored password.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"origin": {
 						SchemaProps: spec.SchemaProps{
-							Description: "NotIssued: nobody ever saw it; mint to get one. Migrated: taken over from where the platform kept it before. Minted: made by mint and shown once, to whoever asked. Revoked: replaced by one that nobody saw. It tells what is stored; when the application has taken it over is another matter.",
+							Description: "NotIssued: a random password that nobody has seen; mint to get one. Migrated: imported from an existing Secret or value. Minted: generated by a mint and returned once. Revoked: replaced by a password that nobody has seen. See status.engine for whether the application has applied it.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"at": {
 						SchemaProps: spec.SchemaProps{
-							Description: "When it was stored, in microseconds by the mint server's clock.",
+							Description: "When the password was stored, by the mint server's clock.",
 							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
 						},
 					},
 					"revision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The revision of the newest operation, counted from 1; absent if there was none.",
+							Description: "The revision of the latest operation, starting at 1. Absent if there is none.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"waiting": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Why the application cannot take the password over for now, for people: its release is suspended, for one. Absent where nothing that the platform knows of stands in the way, which does not say that it has been taken over.",
+							Description: "A human-readable reason why the application cannot apply the password yet, such as a suspended release. An empty value does not mean that the password has been applied.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -694,33 +727,33 @@ func schema_mintlog_mint_api_v1alpha1_Preconditions(ref common.ReferenceCallback
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "Preconditions must all be true of the account, or nothing is done and the answer is 409 Conflict. What is absent is not checked.",
+				Description: "Preconditions must all hold, or the request fails with 409 Conflict and changes nothing. Unset fields are not checked.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"id": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The id of the newest operation in the credential's history. Scripts should give this one: it fails if anybody minted or revoked in between, and does not if nothing but the history was written.",
+							Description: "The ID of the latest operation in the history. Recommended for scripts: it fails after any other mint or revoke, but not after an update of the history alone.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"revision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The revision of the newest operation. 0: the account must not exist yet.",
+							Description: "The revision of the latest operation. 0 means that the account must not exist yet.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"resourceVersion": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The credential's metadata.resourceVersion. It changes with every write of the account's Secret, the history's included.",
+							Description: "The credential's metadata.resourceVersion. It changes with every write of the account Secret, including history updates.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"uid": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The credential's metadata.uid. It fails if the application was deleted and created again.",
+							Description: "The credential's metadata.uid. It changes when the application is deleted and recreated.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -735,12 +768,12 @@ func schema_mintlog_mint_api_v1alpha1_RevokeSpec(ref common.ReferenceCallback) c
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "RevokeSpec says what a revoke asks for.",
+				Description: "RevokeSpec holds the parameters of a revoke.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"preconditions": {
 						SchemaProps: spec.SchemaProps{
-							Description: "What must be true of the account, or nothing is done and the answer is 409 Conflict.",
+							Description: "Conditions that must hold, or the request fails with 409 Conflict and changes nothing.",
 							Ref:         ref(v1alpha1.Preconditions{}.OpenAPIModelName()),
 						},
 					},
@@ -756,19 +789,19 @@ func schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref common.ReferenceCallback)
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "RevokeStatus answers a revoke.",
+				Description: "RevokeStatus is the result of a revoke.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"username": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The name that nobody can log in with any more, once the application has taken the change over.",
+							Description: "The login name whose password was revoked.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"id": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Identifies the operation in the credential's history. Absent in the answer to a dry run.",
+							Description: "The operation's ID in the credential's history. Absent for a dry run.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -782,7 +815,7 @@ func schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref common.ReferenceCallback)
 					},
 					"at": {
 						SchemaProps: spec.SchemaProps{
-							Description: "When the replacement was stored, in microseconds by the mint server's clock.",
+							Description: "When the password was stored, by the mint server's clock.",
 							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
 						},
 					},
@@ -791,6 +824,35 @@ func schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref common.ReferenceCallback)
 		},
 		Dependencies: []string{
 			v1.MicroTime{}.OpenAPIModelName()},
+	}
+}
+
+func schema_mintlog_mint_api_v1alpha1_Writer(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "Writer is a user who wrote the account Secret directly, according to the audit log.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"by": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The user that the request ran as.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"impersonatedBy": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The authenticated user, if the request used impersonation.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+				},
+				Required: []string{"by"},
+			},
+		},
 	}
 }
 

@@ -84,3 +84,8 @@ func (in RevokeSpec) OpenAPIModelName() string {
 func (in RevokeStatus) OpenAPIModelName() string {
 	return "io.cozystack.credentials.v1alpha1.RevokeStatus"
 }
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
+func (in Writer) OpenAPIModelName() string {
+	return "io.cozystack.credentials.v1alpha1.Writer"
+}
