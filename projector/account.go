@@ -56,6 +56,9 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 	if annotation == secret.Annotations[history.Annotation] {
 		return nil
 	}
+	if _, err := history.Parse(secret.Annotations[history.Annotation]); errors.Is(err, history.ErrNewerFormat) {
+		l.log.Error("replacing a history with one rebuilt from evidence", "namespace", a.Namespace, "credential", a.Credential, "error", err)
+	}
 	if err := l.write(ctx, secret, annotation); err != nil {
 		return err
 	}
@@ -110,7 +113,10 @@ func (l *Loop) keep(ctx context.Context, a Account, fresh []event.Event) ([]even
 					"namespace", a.Namespace, "credential", a.Credential)
 			}
 		}
-		events := a.evidence(a.readable(append(known, fresh...)), l.own)
+		if known, err = l.withFormat1Evidence(ctx, a, append(known, fresh...)); err != nil {
+			return nil, err
+		}
+		events := a.evidence(a.readable(known), l.own)
 		encoded := encode(events)
 		if len(events) == 0 || bytes.Equal(encoded, value) {
 			return events, nil

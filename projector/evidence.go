@@ -92,12 +92,12 @@ func reduce(e event.Event) event.Event {
 			APIGroup: o.APIGroup, Resource: o.Resource, Subresource: o.Subresource, Namespace: o.Namespace, Name: o.Name, UID: o.UID,
 		}
 	}
-	if e.Stage != event.RequestReceived { // it is eligible, so it was allowed even if a log shipper dropped the decision
-		reduced.Annotations = map[string]string{event.DecisionAnnotation: "allow"}
-		for _, key := range []string{event.PasswordUnchangedAnnotation, event.PasswordWrittenAnnotation, event.MigrationAnnotation} {
-			if e.Annotations[key] != "" {
-				reduced.Annotations[key] = "true"
+	for key, value := range e.Annotations {
+		if value != "" && key != event.ReasonAnnotation && event.KeepsAnnotation(key) {
+			if reduced.Annotations == nil {
+				reduced.Annotations = map[string]string{}
 			}
+			reduced.Annotations[key] = value
 		}
 	}
 	if s := e.ResponseStatus; s != nil && s.Code != 0 {

@@ -55,10 +55,7 @@ func Fold(account Account, events []event.Event, own []string) history.History {
 	}
 	if !account.StoredMatches {
 		writes := account.outOfBand(events, own)
-		folded.Writers = writers(writes, own)
-		for _, e := range writes {
-			folded.Candidates = append(folded.Candidates, history.Writer{By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
-		}
+		folded.Writers, folded.Candidates = writers(writes, own), pairedWriters(writes)
 	}
 	return folded
 }
@@ -183,4 +180,15 @@ func writers(writes []event.Event, own []string) []string {
 		}
 	}
 	return names
+}
+
+// pairedWriters pairs each writer with their impersonator. Without impersonation the plain names say it all.
+func pairedWriters(writes []event.Event) (paired []history.Writer) {
+	for _, e := range writes {
+		paired = append(paired, history.Writer{By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
+	}
+	if !slices.ContainsFunc(paired, func(w history.Writer) bool { return w.ImpersonatedBy != "" }) {
+		return nil
+	}
+	return paired
 }

@@ -2,30 +2,38 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/mintlog/mintlog/mint/policyprobe"
 	"github.com/mintlog/mintlog/projector"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
 // projectFlags say whose writes of account Secrets are the platform's own.
-type projectFlags struct{ own []string }
+type projectFlags struct {
+	own     []string
+	workers int
+}
 
 func (f *projectFlags) bind(flags *pflag.FlagSet) {
-	flags.StringSliceVar(&f.own, "own-user", ownUsers("mintlog"), "usernames of mintlog's own parts: a write by anybody else is shown as a password changed by hand")
+	flags.StringSliceVar(&f.own, "own-user", ownUsers("mintlog"), "usernames of mintlog's components; a Secret write by anyone else is reported as a direct write")
+	f.bindDeprecated(flags)
 }
 
 // ownUsers are mintlog's parts as the audit log names them, unless the chart was told otherwise.
 func ownUsers(namespace string) []string {
-	account := "system:serviceaccount:" + namespace + ":"
-	return []string{account + "mint", account + "accounts", account + "projector"}
+	return attribution.DefaultUsers(namespace)
 }
 
 func (f *projectFlags) validate() error {
-	return unless(len(f.own) > 0, "--own-user is needed: without it every new password would be shown as changed by hand")
+	return errors.Join(
+		unless(len(f.own) > 0, "--own-user must not be empty: every mint would be reported as a direct write"),
+		unless(f.workers > 0, "--projector-workers must be at least 1"),
+	)
 }
 
 func projectCommand() *cobra.Command {
@@ -33,9 +41,9 @@ func projectCommand() *cobra.Command {
 	return running(&cobra.Command{
 		Use:   "project",
 		Short: "Write the history on each account Secret",
-		Long: `project reads the events of the audit log from the stream, finds out who asked
-for which password, and writes that on the account's Secret. It needs --nats.
-Name in --own-user every user that mintlog's own parts are.`,
+		Long: `project consumes audit events from the stream, matches them with each account's
+ledger, and writes the resulting history to the account Secret. It requires
+--nats. List the usernames of all mintlog components in --own-user.`,
 		Example: `  mintlog project --nats nats://nats:4222`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		s, err := where.open(ctx, p)
@@ -51,9 +59,9 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 	if err != nil {
 		return nil, err
 	}
-	loop := projector.New(projector.Options{Stream: s, Client: c.client.CoreV1(), Own: f.own, Log: p.log.With("part", "projector"), Registerer: p.registry})
+	loop := projector.New(projector.Options{Stream: s, Client: c.client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.log.With("part", "projector"), Registerer: p.registry})
 	return []part{
-		house.guard(p, "projector", c, loop.Run, policyprobe.AccountSecrets),
+		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
 		recordSeals(p, s, c.client.CoreV1().ConfigMaps(house.namespace)),
 	}, nil
 }

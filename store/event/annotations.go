@@ -19,6 +19,9 @@ const (
 // DedottedDecisionAnnotation is DecisionAnnotation after a log shipper has replaced the dots in keys.
 const DedottedDecisionAnnotation = "authorization_k8s_io/decision"
 
+// ReasonAnnotation holds the authorizer's explanation of its decision.
+const ReasonAnnotation = "authorization.k8s.io/reason"
+
 // Decision returns the authorizer's decision, or "" if the event has none.
 func (e *Event) Decision() string {
 	return cmp.Or(e.Annotations[DecisionAnnotation], e.Annotations[DedottedDecisionAnnotation])
@@ -27,7 +30,7 @@ func (e *Event) Decision() string {
 // KeepsAnnotation reports whether an audit annotation is stored with the event. Others may quote object contents.
 func KeepsAnnotation(key string) bool {
 	switch key {
-	case DecisionAnnotation, DedottedDecisionAnnotation, "authorization.k8s.io/reason",
+	case DecisionAnnotation, DedottedDecisionAnnotation, ReasonAnnotation,
 		PasswordUnchangedAnnotation, PasswordWrittenAnnotation, MigrationAnnotation, DryRunAnnotation:
 		return true
 	}

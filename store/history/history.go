@@ -85,8 +85,8 @@ type History struct {
 	// Writers are the users other than the platform's own parts who wrote the Secret after its newest ledger entry, the
 	// last one first: the mint server names them if the stored password is not what that entry wrote.
 	Writers []string `json:"writers,omitempty"`
-	// Candidates are the same writes with each impersonator beside the impersonated user. Releases before 0.3.0 read and
-	// write only Writers.
+	// Candidates are the same writes with each impersonator beside the impersonated user. It is set only if one of
+	// them used impersonation. Releases before 0.3.0 know only Writers.
 	Candidates []Writer `json:"candidates,omitempty"`
 }
 
@@ -115,8 +115,11 @@ func Parse(annotation string) (History, error) {
 	if annotation == "" {
 		return h, nil
 	}
+	if err := checkVersion(annotation); err != nil {
+		return History{}, err
+	}
 	if err := json.Unmarshal([]byte(annotation), &h); err != nil {
-		return History{}, errors.New("broken history: it is not the JSON of a history")
+		return History{}, errors.New("broken history: the annotation is not valid history JSON")
 	}
 	return h, nil
 }
