@@ -101,7 +101,7 @@ func (c *checked) application(ctx context.Context, s subject, r *informers.Relea
 	for _, a := range accounts {
 		path, result := "", "served"
 		if block.ValuesPath != "" {
-			if path, err = block.ValuesPath.TargetPath(a, r.Values); err != nil {
+			if path, err = block.ValuesPath.TargetPath(a, block.Defaulted(r.Values)); err != nil {
 				result = c.problem("refused: %v", err)
 			}
 		}

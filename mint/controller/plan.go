@@ -75,6 +75,9 @@ func decide(ctx context.Context, o observed, webhooks definition.Webhooks) plan 
 			p.remove = append(p.remove, secret)
 		}
 	}
+	if len(o.release.Values) == 0 && len(o.block.Defaulted(nil)) > 0 { // accounts that only defaults declare delete no others
+		unsaid = o.unsaid(nil, nil, secrets)
+	}
 	if len(p.remove) > 0 && unsaid != "" {
 		p.remove, p.problems = nil, append(p.problems, notSaid(unsaid))
 	}

@@ -84,7 +84,7 @@ func holdsPassword(secret *corev1.Secret, release *informers.Release) bool {
 
 // entryOf is the entry of an account, or why it can have none. Its Secret may not be there yet.
 func (o observed) entryOf(a definition.Account, secret *corev1.Secret) (entry informers.ValuesEntry, problem string) {
-	path, err := o.block.ValuesPath.TargetPath(a, o.release.Values)
+	path, err := o.block.ValuesPath.TargetPath(a, o.block.Defaulted(o.release.Values))
 	if err != nil {
 		return informers.ValuesEntry{}, err.Error()
 	}

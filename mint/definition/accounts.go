@@ -66,6 +66,7 @@ type declaration struct {
 func (b Block) declared(ctx context.Context, app webhook.Application, webhooks Webhooks) ([]declaration, error) {
 	type identity struct{ username, segment, unnamed string }
 	unique := map[identity]declaration{}
+	app.Values = b.Defaulted(app.Values)
 	all, err := b.askAll(ctx, app, webhooks)
 	if err != nil {
 		return nil, err

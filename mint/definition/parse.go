@@ -49,6 +49,8 @@ type Block struct {
 	SecretLabels map[string]string `json:"secretLabels"` // what the engine's operator wants on an account Secret
 	ValuesPath   ValuesPath        `json:"valuesPath"`   // where the stored form goes in the values, if it does
 	Status       *Status           `json:"status"`       // who knows whether the engine has applied a password, nil if nobody does
+
+	defaults *defaults // of the kind's openAPISchema
 }
 
 // A Format is how a kind's passwords are stored.
@@ -154,7 +156,7 @@ func decode(raw any, options ...jsonv2.Options) (Block, *field.Error) {
 func fieldsOf(t reflect.Type) []string {
 	var names []string
 	for i := range t.NumField() {
-		if name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); name != "-" {
+		if name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); name != "-" && name != "" {
 			names = append(names, name)
 		}
 	}

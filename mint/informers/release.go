@@ -180,6 +180,8 @@ func ReadDefinition(u *unstructured.Unstructured) *Definition {
 	if block, found, _ := unstructured.NestedFieldNoCopy(u.Object, "spec", "credentials"); found && block != nil {
 		d.HasBlock = true
 		d.Block, d.Err = definition.Parse(block)
+		openAPISchema, _, _ := unstructured.NestedString(u.Object, "spec", "application", "openAPISchema")
+		d.Block = d.Block.WithDefaults(openAPISchema)
 	}
 	return d
 }
