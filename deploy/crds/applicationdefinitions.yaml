@@ -252,7 +252,7 @@ spec:
                           description: BuiltIn (the default) or Expression.
                         name:
                           type: string
-                          description: "BuiltIn: clickhouse (Altinity's operator), cloudnative-pg or mariadb (mariadb-operator)."
+                          description: "BuiltIn: clickhouse (Altinity's operator), cloudnative-pg, cloudnative-pg-role or mariadb (mariadb-operator)."
                         object:
                           type: object
                           description: "Expression: the object, in the application's namespace. It is no Secret and no ConfigMap."

@@ -55,7 +55,7 @@ metadata: {name: mintlog-mint-authorization}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mintlog-mint-authorization}
 subjects: [{kind: ServiceAccount, name: mint, namespace: mintlog}]
 ---
-# Which kinds there are, and which namespaces are enrolled: the RoleBindings of these names say it.
+# Kinds, AccountSets, and the RoleBindings that enroll namespaces. None of them holds a password.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: mintlog-applications}
@@ -65,7 +65,9 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
-    resourceNames: [mintlog-mint, mintlog-accounts]
+    verbs: [list, watch]
+  - apiGroups: [mintlog.github.io]
+    resources: [accountsets]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -76,7 +78,28 @@ subjects:
   - {kind: ServiceAccount, name: mint, namespace: mintlog}
   - {kind: ServiceAccount, name: accounts, namespace: mintlog}
 ---
-# What the accounts role remembers: when it first saw a kind's block. RBAC cannot narrow create to a name.
+# One watch on all Roles replaces a watch per namespace. An AccountSet gets a status even if its namespace is not enrolled.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: mintlog-accounts-cluster}
+rules:
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [roles]
+    verbs: [list, watch]
+  - apiGroups: [mintlog.github.io]
+    resources: [accountsets]
+    verbs: [get]
+  - apiGroups: [mintlog.github.io]
+    resources: [accountsets/status]
+    verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: mintlog-accounts-cluster}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mintlog-accounts-cluster}
+subjects: [{kind: ServiceAccount, name: accounts, namespace: mintlog}]
+---
+# The accounts controller records when it first saw each kind's spec.credentials. RBAC cannot restrict create to a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: mintlog-accounts-records, namespace: mintlog}
@@ -110,8 +133,8 @@ metadata: {name: mintlog-accounts-events, namespace: default}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-accounts-events}
 subjects: [{kind: ServiceAccount, name: accounts, namespace: mintlog}]
 ---
-# By this Lease replicas of the accounts role agree which of them is at work. It is made here, so that none of them needs
-# the right to create Leases, which RBAC cannot narrow to a name.
+# Leader election of the accounts controller. It may also create the Lease, because Argo CD never applies one. RBAC
+# cannot restrict create to a name.
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata: {name: mintlog-accounts, namespace: mintlog}
@@ -120,6 +143,9 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: mintlog-accounts-lease, namespace: mintlog}
 rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [mintlog-accounts]
@@ -135,7 +161,12 @@ subjects: [{kind: ServiceAccount, name: accounts, namespace: mintlog}]
 # archiver, which signs, cannot change them.
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: mintlog-seals, namespace: mintlog}
+metadata:
+  name: mintlog-seals
+  namespace: mintlog
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -167,6 +198,9 @@ rules:
   # Whether an engine has applied a password. The chart's value engines takes the place of these.
   - apiGroups: [postgresql.cnpg.io]
     resources: [clusters]
+    verbs: [list, watch]
+  - apiGroups: [postgresql.cnpg.io]
+    resources: [databaseroles]
     verbs: [list, watch]
   - apiGroups: [clickhouse.altinity.com]
     resources: [clickhouseinstallations]

@@ -43,6 +43,12 @@ const (
 // Hiding are the labels that keep a Secret from tenants.
 func Hiding() map[string]string { return map[string]string{managedLabel: "true", TenantLabel: "false"} }
 
+// The kinds of objects that own account Secrets.
+const (
+	HelmReleaseKind = "HelmRelease"
+	AccountSetKind  = "AccountSet"
+)
+
 // An Application is what an account Secret belongs to.
 type Application struct {
 	Namespace string
@@ -50,6 +56,8 @@ type Application struct {
 	UID       types.UID
 	Kind      string
 	Name      string
+
+	AccountSet bool // Release and UID are those of an AccountSet
 }
 
 // New is the account Secret of a login, without password, ledger and origin, which are written together with it. more are
@@ -94,8 +102,12 @@ func Labels(of Application, more map[string]string) map[string]string {
 // Owner is the reference by which garbage collection takes an account Secret along with its application.
 func (a Application) Owner() metav1.OwnerReference {
 	no := false
+	apiVersion, kind := "helm.toolkit.fluxcd.io/v2", HelmReleaseKind
+	if a.AccountSet {
+		apiVersion, kind = "mintlog.github.io/v1alpha1", AccountSetKind
+	}
 	return metav1.OwnerReference{
-		APIVersion: "helm.toolkit.fluxcd.io/v2", Kind: "HelmRelease", Name: a.Release, UID: a.UID,
+		APIVersion: apiVersion, Kind: kind, Name: a.Release, UID: a.UID,
 		Controller: &no, BlockOwnerDeletion: &no,
 	}
 }

@@ -27,24 +27,41 @@ const seedsAtOnce = 4
 func (c *Controller) reconcile(ctx context.Context, name types.NamespacedName) error {
 	role, binding, err := c.Cluster.Grant(ctx, name.Namespace, enrolment.GrantPrefix+name.Name)
 	if apierrors.IsForbidden(err) {
-		return nil // it is not enrolled, and tells us when it is
+		c.forget(name)
+		return c.reportNotEnrolled(ctx, name) // it tells us when it is
 	}
 	if err != nil {
 		return err
 	}
 	release, ok := c.Cluster.Release(name.Namespace, name.Name)
 	if !ok || release.Deleting {
-		if m, known := c.memories.LoadAndDelete(name); known {
-			c.metrics.count(m.(*memory).problems, nil)
-		}
+		c.forget(name)
 		if !ok {
 			err = c.applicationGone(ctx, name, role, binding)
 		}
 		return err // what it owns goes with it
 	}
-	d, ok := c.Cluster.Definition(release.Kind)
-	if !ok || !d.HasBlock || d.Err != nil || !release.Fits(d.Block) {
-		return nil // nothing is deleted; its kind, or its values, wake us
+	return errors.Join(c.reportConflict(ctx, release), c.reconcileApplication(ctx, release, role, binding))
+}
+
+func (c *Controller) memoryOf(release *informers.Release) *memory {
+	known, _ := c.memories.LoadOrStore(release.Key(), &memory{})
+	return known.(*memory)
+}
+
+func (c *Controller) forget(name types.NamespacedName) {
+	if m, known := c.memories.LoadAndDelete(name); known {
+		c.metrics.count(m.(*memory).problems, nil)
+	}
+}
+
+func (c *Controller) reconcileApplication(ctx context.Context, release *informers.Release, role *rbacv1.Role, binding *rbacv1.RoleBinding) error {
+	d, _ := c.Cluster.Definition(release.Kind)
+	if err := checkKind(release, d); err != nil {
+		return c.reportKindNotServed(ctx, release, err) // nothing is deleted; its kind wakes us
+	}
+	if !release.Fits(d.Block) {
+		return nil // its values wake us
 	}
 	firstSeen, recorded := c.firstSeen.Load(release.Kind)
 	if !recorded {
@@ -53,7 +70,7 @@ func (c *Controller) reconcile(ctx context.Context, name types.NamespacedName) e
 	if asksWebhooks(d.Block) { // one that hangs delays its own kind alone
 		places, _ := c.asking.LoadOrStore(release.Kind, semaphore.NewWeighted(int64(max(1, c.Workers/8))))
 		if !places.(*semaphore.Weighted).TryAcquire(1) {
-			c.queue.AddAfter(applicationKey(name), time.Second)
+			c.queue.AddAfter(applicationKey(release.Key()), time.Second)
 			return nil
 		}
 		defer places.(*semaphore.Weighted).Release(1)
@@ -74,8 +91,7 @@ func (c *Controller) reconcileServed(ctx context.Context, release *informers.Rel
 	if err != nil {
 		return err
 	}
-	known, _ := c.memories.LoadOrStore(release.Key(), &memory{})
-	m := known.(*memory)
+	m := c.memoryOf(release)
 	o := observed{release: release, block: block, firstSeen: firstSeen, record: g.record(), secrets: secrets}
 	p := decide(ctx, o, c.Webhooks)
 	m.postpone(&p, c.RemovalDelay, time.Now())
@@ -92,7 +108,7 @@ func (c *Controller) reconcileServed(ctx context.Context, release *informers.Rel
 	if !p.again.IsZero() {
 		c.queue.AddAfter(applicationKey(release.Key()), max(time.Until(p.again), time.Second))
 	}
-	return err
+	return errors.Join(err, c.reportOutcome(ctx, release, p, err))
 }
 
 // lookAgain has the application looked at when it is so late.

@@ -88,6 +88,7 @@ type Controller struct {
 type memory struct {
 	problems   []problem               // that were told of
 	undeclared map[types.UID]time.Time // since when the accounts of these Secrets are not declared any more
+	displaced  types.UID               // the object of the same name that was told of the conflict
 }
 
 // What stands in the queue to be looked at.

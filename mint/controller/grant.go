@@ -97,7 +97,11 @@ func (c *Controller) applicationGone(ctx context.Context, name types.NamespacedN
 	if role == nil && (binding == nil || binding.Labels[enrolment.GrantLabel] != "true") {
 		return nil
 	}
-	_, err := c.Cluster.HelmReleases(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
+	owner := c.Cluster.HelmReleases(name.Namespace)
+	if role != nil && slices.ContainsFunc(role.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == accountsecret.AccountSetKind }) {
+		owner = c.Cluster.AccountSets(name.Namespace)
+	}
+	_, err := owner.Get(ctx, name.Name, metav1.GetOptions{})
 	switch {
 	case err == nil:
 		return nil // it is there still, and has lost the labels of an application

@@ -29,7 +29,7 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 		}),
 		writes: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_accounts_writes_total",
-			Help: "Writes that were done, by object (secret, role, rolebinding, configmap, helmrelease) and verb (create, write, repair, delete, put back).",
+			Help: "Writes that were done, by object (secret, role, rolebinding, configmap, helmrelease, accountset) and verb (create, write, repair, delete, put back).",
 		}, []string{"object", "verb"}),
 		problems: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_accounts_problems_total",

@@ -66,6 +66,7 @@ func decide(ctx context.Context, o observed, webhooks definition.Webhooks) plan 
 			p.problems = append(p.problems, problem{reasonRefused, r.Reason})
 		}
 	}
+	p.problems = append(p.problems, ignoredUsers(o.release, accounts, refused)...)
 	for _, a := range accounts {
 		p.place(o, a, secrets[a.Segment])
 	}
@@ -166,9 +167,10 @@ func (o observed) newRecord(accounts []definition.Account, refused []definition.
 	return record{firstSeen: firstSeen, found: slices.Compact(found), values: o.record.values}
 }
 
-// isOlder reports whether the application ran before its kind had a block, or may have.
+// isOlder reports whether the application ran before its kind had a block, or may have. An AccountSet exists only to ask
+// for Secrets, so its age says nothing.
 func (o observed) isOlder() bool {
-	return o.release.Restored || !o.release.CreationTimestamp.After(o.firstSeen.Add(tie))
+	return o.release.Restored || o.release.AccountSet == nil && !o.release.CreationTimestamp.After(o.firstSeen.Add(tie))
 }
 
 // ofRelease are the account Secrets of the application's name.
@@ -188,9 +190,8 @@ func isDeclared(segment, username string, accounts []definition.Account, refused
 
 // ofEarlierApplication reports whether an account Secret or a Role belongs to an application of this name that is no more.
 func ofEarlierApplication(object metav1.Object, release *informers.Release) bool {
-	want := release.Identity().Owner()
 	return !release.Identity().Owns(object) && slices.ContainsFunc(object.GetOwnerReferences(), func(o metav1.OwnerReference) bool {
-		return o.Kind == want.Kind && o.Name == want.Name
+		return (o.Kind == accountsecret.HelmReleaseKind || o.Kind == accountsecret.AccountSetKind) && o.Name == release.Name
 	})
 }
 

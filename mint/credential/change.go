@@ -239,6 +239,9 @@ func (m *minter) declared(ctx context.Context, r request, release *informers.Rel
 		return definition.Block{}, definition.Account{}, err
 	}
 	served, err := servedDefinition(m.Cluster, release.Kind)
+	if err == nil {
+		err = release.CheckKind(served)
+	}
 	if err != nil {
 		return fail(notFound(r.credential, err.Error()))
 	}

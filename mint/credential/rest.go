@@ -3,6 +3,7 @@
 package credential
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +25,7 @@ import (
 	"k8s.io/apiserver/pkg/audit"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/warning"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
@@ -116,12 +119,8 @@ func (s *Storage) Get(ctx context.Context, name string, _ *metav1.GetOptions) (r
 	return s.view(ctx, secret), nil
 }
 
-// List returns the credentials of one namespace from the cache, by name.
+// List returns the credentials of one namespace or of all from the cache, by namespace and name.
 func (s *Storage) List(ctx context.Context, options *metainternalversion.ListOptions) (runtime.Object, error) {
-	namespace := genericapirequest.NamespaceValue(ctx)
-	if namespace == "" {
-		return nil, apierrors.NewBadRequest("credentials are listed in one namespace at a time: name it with -n")
-	}
 	labelSelector, fieldSelector := labels.Everything(), fields.Everything()
 	if options != nil && options.LabelSelector != nil {
 		labelSelector = options.LabelSelector
@@ -129,7 +128,7 @@ func (s *Storage) List(ctx context.Context, options *metainternalversion.ListOpt
 	if options != nil && options.FieldSelector != nil {
 		fieldSelector = options.FieldSelector
 	}
-	secrets, err := s.cluster.AccountSecrets(ctx, namespace)
+	secrets, err := s.secretsIn(ctx, genericapirequest.NamespaceValue(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +142,21 @@ func (s *Storage) List(ctx context.Context, options *metainternalversion.ListOpt
 			list.Items = append(list.Items, *c)
 		}
 	}
-	slices.SortFunc(list.Items, func(a, b v1alpha1.Credential) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(list.Items, func(a, b v1alpha1.Credential) int {
+		return cmp.Or(strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
+	})
 	return list, nil
+}
+
+func (s *Storage) secretsIn(ctx context.Context, namespace string) ([]*corev1.Secret, error) {
+	if namespace != metav1.NamespaceAll {
+		return s.cluster.AccountSecrets(ctx, namespace)
+	}
+	secrets, denied, err := s.cluster.SyncedAccountSecrets(ctx)
+	for _, name := range denied {
+		warning.AddWarning(ctx, "", "namespace "+name+" is not listed: its RoleBinding does not authorize the mint server")
+	}
+	return secrets, err
 }
 
 // An operation serves create on credentials/mint or credentials/revoke.

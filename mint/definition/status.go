@@ -53,6 +53,14 @@ var builtInStatus = map[string]Status{
 		Expression: `includes(it.?status.?managedRolesStatus.?passwordStatus[?username].?resourceVersion.orValue("")) ? "Applied" :
 			it.?status.?managedRolesStatus.?cannotReconcile[?username].hasValue() ? "Failed" : "Pending"`,
 	},
+	// A DatabaseRole records the version of the Secret that it last applied.
+	"cloudnative-pg-role": {
+		Object: StatusObject{Group: "postgresql.cnpg.io", Version: "v1", Resource: "databaseroles", Name: releasePlaceholder + "-" + accountPlaceholder},
+		Keep:   []string{"spec.name", "status.applied", "status.secretResourceVersion"},
+		Expression: `it.?spec.?name.orValue("") != username ? "Unknown" :
+			!it.?status.?applied.orValue(true) ? "Failed" :
+			includes(it.?status.?secretResourceVersion.orValue("")) ? "Applied" : "Pending"`,
+	},
 	// The object holds the hash, and an id for each run of the operator. An aborted run counts among the completed ones.
 	"clickhouse": {
 		Object: StatusObject{Group: "clickhouse.altinity.com", Version: "v1", Resource: "clickhouseinstallations", Name: releasePlaceholder},

@@ -7,10 +7,7 @@ import (
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/dynamic/dynamicinformer"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/mintlog/mintlog/mint/definition"
 )
@@ -29,40 +26,32 @@ type engines struct {
 }
 
 type engineWatch struct {
-	informer cache.SharedIndexInformer
-	failed   chan struct{} // closed when they could not be read
-	end      *time.Timer   // put off by each read
-}
-
-// An engineObject is what the cache keeps of one.
-type engineObject struct {
-	metav1.ObjectMeta
-	kept map[string]any
+	objects *mirror[map[string]any]
+	failed  chan struct{} // closed when they could not be read
+	end     *time.Timer   // put off by each read
 }
 
 // EngineObject returns what a status keeps of an object, nil if there is none. The first read begins a watch, and waits
 // for it until ctx is done; the watch goes on for as long as there are reads.
 func (c *Cluster) EngineObject(ctx context.Context, namespace string, status *definition.Status, name string) (map[string]any, error) {
-	c.mu.RLock()
-	n := c.namespaces[namespace]
-	c.mu.RUnlock()
+	n := c.namespace(namespace)
 	if n == nil || n.live.Err() != nil {
 		return nil, errNotRead
 	}
 	watch := n.watchEngine(status)
 	select {
-	case <-watch.informer.HasSyncedChecker().Done():
+	case <-watch.objects.Done():
 	case <-watch.failed:
 	case <-ctx.Done():
 	}
-	if !watch.informer.HasSynced() {
+	if !watch.objects.is(synced) {
 		return nil, errNotRead
 	}
-	o, ok := get[*engineObject](watch.informer, namespace, name)
-	if !ok {
+	kept := watch.objects.get(namespace, name)
+	if kept == nil {
 		return nil, nil
 	}
-	return o.kept, nil
+	return *kept, nil
 }
 
 // watchEngine is the watch on what a status reads, which is read now.
@@ -73,12 +62,12 @@ func (n *namespace) watchEngine(status *definition.Status) *engineWatch {
 	if w := n.engines.watches[key]; w != nil && w.end.Reset(unread) {
 		return w
 	}
-	w := n.newEngineWatch(status)
+	ctx, stop := context.WithCancel(n.live)
+	w := n.startEngineWatch(ctx, status)
 	if n.engines.watches == nil {
 		n.engines.watches = map[string]*engineWatch{}
 	}
 	n.engines.watches[key] = w
-	ctx, stop := context.WithCancel(n.live)
 	w.end = time.AfterFunc(unread, func() {
 		stop()
 		n.engines.mu.Lock()
@@ -87,26 +76,18 @@ func (n *namespace) watchEngine(status *definition.Status) *engineWatch {
 			delete(n.engines.watches, key)
 		}
 	})
-	n.cluster.running.Go(func() { w.informer.RunWithContext(ctx) })
 	return w
 }
 
-func (n *namespace) newEngineWatch(status *definition.Status) *engineWatch {
-	w := &engineWatch{
-		informer: dynamicinformer.NewFilteredDynamicInformer(n.cluster.objects, status.Resource(), n.name, 0, cache.Indexers{}, nil).Informer(),
-		failed:   make(chan struct{}),
-	}
-	report := n.cluster.reporter(status.Resource().GroupResource().String(), "namespace", n.name)
+func (n *namespace) startEngineWatch(ctx context.Context, status *definition.Status) *engineWatch {
+	c := n.cluster
+	w := &engineWatch{failed: make(chan struct{})}
+	w.objects = newMirror(func(o any) *map[string]any {
+		kept := status.Kept(o.(*unstructured.Unstructured).Object)
+		return &kept
+	}, func(_, _ *map[string]any) {})
+	report := c.reporter(status.Resource().GroupResource().String(), "namespace", n.name)
 	fail := sync.OnceFunc(func() { close(w.failed) })
-	err := prepare(w.informer, func(o any) (any, error) {
-		u, ok := o.(*unstructured.Unstructured)
-		if !ok {
-			return o, nil // seen before
-		}
-		return &engineObject{ObjectMeta: keptMeta(u), kept: status.Kept(u.Object)}, nil
-	}, func(err error) { fail(); report(err) })
-	if err != nil {
-		panic(err) // it is set up wrong, whatever the API server has
-	}
+	w.objects.start(ctx, c, sourceOf(c.objects.Resource(status.Resource()).Namespace(n.name), "", ""), func(err error) { fail(); report(err) })
 	return w
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"golang.org/x/sync/semaphore"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic/fake"
@@ -19,7 +20,7 @@ func TestAnEngineIsWatchedForFiveMinutesAfterTheLastRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		status := &definition.Status{Object: definition.StatusObject{Group: "postgresql.cnpg.io", Version: "v1", Resource: "clusters"}}
 		live, end := context.WithCancel(t.Context())
-		c := &Cluster{Options: Options{Log: slog.New(slog.DiscardHandler)}}
+		c := &Cluster{Options: Options{Log: slog.New(slog.DiscardHandler)}, requests: semaphore.NewWeighted(1)}
 		c.objects = fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{status.Resource(): "ClusterList"})
 		n := &namespace{cluster: c, name: "tenant-acme", live: live}
 		first := n.watchEngine(status)
@@ -29,7 +30,7 @@ func TestAnEngineIsWatchedForFiveMinutesAfterTheLastRead(t *testing.T) {
 		}
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
-		assert.True(t, first.informer.IsStopped())
+		c.running.Wait() // the watch has stopped
 		assert.Empty(t, n.engines.watches, "it holds nothing any more")
 		assert.NotSame(t, first, n.watchEngine(status))
 		end()

@@ -16,14 +16,16 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/sync/singleflight"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/dynamic/dynamicinformer"
-	rbacinformers "k8s.io/client-go/informers/rbac/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
@@ -38,11 +40,11 @@ const byKind = "kind"
 
 // Options say how to reach Kubernetes.
 type Options struct {
-	// Config is of an identity that may list and watch definitions, and the RoleBindings that enrol it, everywhere. Its QPS
+	// Config is of an identity that may list and watch definitions, AccountSets and RoleBindings everywhere. Its QPS
 	// has to be -1: client-go would hold all callers to five requests a second.
 	Config *rest.Config
 	Log    *slog.Logger
-	// Enrolment is the name of the RoleBinding that lets this identity into a namespace; default: the mint server's.
+	// Enrolment is the name of the ClusterRole whose binding lets this identity into a namespace; default: the mint server's.
 	Enrolment string
 	// Grants has the Roles and RoleBindings of enrolled namespaces kept too.
 	Grants bool
@@ -67,9 +69,13 @@ type Cluster struct {
 	client      kubernetes.Interface
 	objects     dynamic.Interface
 	definitions cache.SharedIndexInformer
-	enrolments  cache.SharedIndexInformer
+	enrolments  *mirror[rbacv1.RoleBinding]
+	accountSets *mirror[Release]
+	roles       *mirror[rbacv1.Role] // empty unless Grants is set
+	bindings    *mirror[rbacv1.RoleBinding]
+	requests    *semaphore.Weighted
+	discovering singleflight.Group
 	defined     cache.ResourceEventHandlerRegistration
-	enrolled    cache.ResourceEventHandlerRegistration
 	notify      Notify
 	ready       atomic.Bool // all that was enrolled at the start has been read
 
@@ -93,24 +99,20 @@ func New(o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a client for Secrets: %w", err)
 	}
-	c := &Cluster{Options: o, client: client, objects: objects, namespaces: map[string]*namespace{}}
+	c := &Cluster{Options: o, client: client, objects: objects, namespaces: map[string]*namespace{}, requests: semaphore.NewWeighted(concurrentRequests)}
 	c.notify = Notify{
 		Release: func(types.NamespacedName) {}, Secret: func(_, _ *corev1.Secret) {}, Grant: func(types.NamespacedName) {}, Kind: func(string) {},
 	}
 	c.definitions = dynamicinformer.NewFilteredDynamicInformer(objects, DefinitionResource, metav1.NamespaceAll, 0,
 		cache.Indexers{byKind: kindOf}, nil).Informer()
-	c.enrolments = rbacinformers.NewFilteredRoleBindingInformer(client, metav1.NamespaceAll, 0, nil, func(l *metav1.ListOptions) {
-		l.FieldSelector = fields.OneTermEqualSelector("metadata.name", o.Enrolment).String() // what RBAC grants by name
-	})
-	err = errors.Join(prepare(c.definitions, transformDefinition, c.reporter("ApplicationDefinitions")),
-		prepare(c.enrolments, nil, c.reporter("RoleBindings")))
-	if err != nil {
+	c.enrolments = newMirror(c.keepEnrolment, c.enrolmentChanged)
+	c.accountSets = newMirror(func(o any) *Release { return ReadAccountSet(o.(*unstructured.Unstructured)) },
+		func(before, after *Release) { c.notify.Release(cmp.Or(after, before).Key()) })
+	c.roles, c.bindings = newGrantMirror[rbacv1.Role](c), newGrantMirror[rbacv1.RoleBinding](c)
+	if err := prepare(c.definitions, transformDefinition, c.reporter("ApplicationDefinitions")); err != nil {
 		return nil, err
 	}
-	if c.defined, err = c.definitions.AddEventHandler(handler(c.definitionChanged)); err != nil {
-		return nil, err
-	}
-	c.enrolled, err = c.enrolments.AddEventHandler(handler(c.enrolmentChanged))
+	c.defined, err = c.definitions.AddEventHandler(handler(c.definitionChanged))
 	return c, err
 }
 
@@ -141,8 +143,18 @@ func (c *Cluster) Notify(n Notify) { c.notify = n }
 func (c *Cluster) Run(ctx context.Context) error {
 	c.run = ctx
 	c.running.Go(func() { c.definitions.RunWithContext(ctx) })
-	if cache.WaitFor(ctx, "", c.defined.HasSyncedChecker()) { // they say what is kept of an application
-		c.enrolments.RunWithContext(ctx)
+	rbac := c.client.RbacV1()
+	bindings := sourceOf(rbac.RoleBindings(metav1.NamespaceAll), "", "")
+	c.accountSets.start(ctx, c, c.optionalSource(AccountSetResource, metav1.NamespaceAll, ""), c.reporter("AccountSets"))
+	clusterWide := []cache.DoneChecker{c.defined.HasSyncedChecker(), c.accountSets}
+	if c.Grants {
+		c.roles.start(ctx, c, sourceOf(rbac.Roles(metav1.NamespaceAll), "", ""), c.reporter("Roles"))
+		c.bindings.start(ctx, c, bindings, c.reporter("RoleBindings"))
+		c.running.Go(func() { c.resyncUnwatchedGrants(ctx) })
+		clusterWide = append(clusterWide, c.roles, c.bindings)
+	}
+	if cache.WaitFor(ctx, "", clusterWide...) { // a namespace is incomplete without them
+		c.enrolments.start(ctx, c, c.withOlderEnrolments(bindings), c.reporter("RoleBindings"))
 	}
 	c.running.Wait()
 	return nil
@@ -153,7 +165,7 @@ func (c *Cluster) WaitForSync(ctx context.Context) error {
 	if c.ready.Load() {
 		return nil
 	}
-	looked := []cache.DoneChecker{c.defined.HasSyncedChecker(), c.enrolled.HasSyncedChecker()}
+	looked := []cache.DoneChecker{c.enrolments}
 	if cache.WaitFor(ctx, "", looked...) {
 		looked = nil
 		for _, n := range c.all() {
@@ -220,15 +232,19 @@ func (c *Cluster) Live(ctx context.Context, r *Release) (*Release, *Definition, 
 	if known.Err != nil { // it may be two
 		return nil, nil, fmt.Errorf("the kind %s is not served: %w", r.Kind, known.Err)
 	}
-	release, err := c.HelmReleases(r.Namespace).Get(ctx, r.Name, metav1.GetOptions{})
+	client, read := c.HelmReleases(r.Namespace), ReadRelease
+	if r.AccountSet != nil {
+		client, read = c.AccountSets(r.Namespace), ReadAccountSet
+	}
+	release, err := client.Get(ctx, r.Name, metav1.GetOptions{})
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the HelmRelease %s: %w", r.Name, err)
+		return nil, nil, fmt.Errorf("read the %s %s: %w", r.Identity().Owner().Kind, r.Name, err)
 	}
 	definition, err := c.objects.Resource(DefinitionResource).Get(ctx, known.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the ApplicationDefinition %s: %w", known.Name, err)
 	}
-	return ReadRelease(release), ReadDefinition(definition), nil
+	return read(release), ReadDefinition(definition), nil
 }
 
 // HelmReleases asks the API server itself, with the identity of the caches, about the HelmReleases of a namespace.

@@ -113,6 +113,7 @@ func mint(t *testing.T) *rest.Config {
 	require.NoError(t, err)
 	config, err := clientcmd.BuildConfigFromFlags("", file)
 	require.NoError(t, err)
+	config.QPS = -1
 	return config
 }
 
@@ -212,21 +213,18 @@ func TestADefinitionThatIsPutBackWhileANamespaceIsReadForAnotherIsFollowed(t *te
 	_, err := servers.InstallRelease(t.Context(), ns, "Back", "orders", object{"users": object{"app": nil}})
 	require.NoError(t, err)
 	goOn := make(chan struct{})
-	var hold, read atomic.Bool // the account Secrets wait, and the applications are there
+	var hold, read atomic.Bool // the applications wait, and have been asked for
 	config := mint(t)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return roundTrip(func(r *http.Request) (*http.Response, error) {
-			if hold.Load() && strings.HasSuffix(r.URL.Path, ns+"/secrets") {
+			if hold.Load() && strings.HasSuffix(r.URL.Path, ns+"/helmreleases") {
+				read.Store(true)
 				select {
 				case <-goOn:
 				case <-r.Context().Done():
 				}
 			}
-			answer, err := next.RoundTrip(r)
-			if hold.Load() && strings.HasSuffix(r.URL.Path, ns+"/helmreleases") {
-				read.Store(true)
-			}
-			return answer, err
+			return next.RoundTrip(r)
 		})
 	})
 	w := watchBy(t, config)
@@ -247,7 +245,6 @@ func TestADefinitionThatIsPutBackWhileANamespaceIsReadForAnotherIsFollowed(t *te
 	require.NoError(t, servers.InstallDefinition(t.Context(), "Back", object{"format": users["format"], "accounts": []any{object{"kind": "ValuesMap", "path": "others"}}}))
 	wait.True(t, read.Load, "it is read anew")
 	wait.True(t, func() bool { return accounts() == -1 }, "nothing is known meanwhile")
-	time.Sleep(time.Second) // for what was read to be taken in; less would hide a mistake, and make none
 	require.NoError(t, servers.InstallDefinition(t.Context(), "Back", users))
 	wait.Equal(t, 1, accounts)
 	close(goOn)

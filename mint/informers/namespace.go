@@ -1,11 +1,10 @@
 package informers
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -13,55 +12,92 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/dynamic/dynamicinformer"
-	coreinformers "k8s.io/client-go/informers/core/v1"
-	rbacinformers "k8s.io/client-go/informers/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
-	"github.com/mintlog/mintlog/mint/enrolment"
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/store/event"
 )
 
-// A namespace is one in which this identity is enrolled.
+// A namespace is one in which this identity is enrolled. Only the resources that can hold passwords are watched per
+// namespace.
 type namespace struct {
-	cluster *Cluster
-	name    string
-	live    context.Context // until it is no longer enrolled
-	stop    context.CancelFunc
-	again   chan struct{} // its definitions read something else of the values: it is to be read anew
-	looked  chan struct{} // closed when it has been read for the first time, or may not be
-	settle  func()        // closes looked
-	current atomic.Pointer[content]
-	engines engines
+	cluster  *Cluster
+	name     string
+	live     context.Context // until it is no longer enrolled
+	stop     context.CancelFunc
+	looked   chan struct{} // closed when it has been read for the first time, or may not be
+	settle   func()        // closes looked
+	ready    atomic.Bool   // both mirrors have synced
+	secrets  *mirror[corev1.Secret]
+	releases *mirror[Release]
+	engines  engines
 }
 
-// content are the caches of a namespace. Roles and RoleBindings are nil where nobody wants them.
-type content struct{ secrets, releases, roles, bindings cache.SharedIndexInformer }
+// keepEnrolment keeps a RoleBinding that has the standard name, or binds the ClusterRole to a ServiceAccount.
+func (c *Cluster) keepEnrolment(object any) *rbacv1.RoleBinding {
+	b := object.(*rbacv1.RoleBinding)
+	binds := b.RoleRef.Kind == "ClusterRole" && b.RoleRef.Name == c.Enrolment &&
+		slices.ContainsFunc(b.Subjects, func(s rbacv1.Subject) bool { return s.Kind == rbacv1.ServiceAccountKind })
+	if !binds && b.Name != c.Enrolment {
+		return nil
+	}
+	return &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace}, Subjects: b.Subjects}
+}
 
-// enrolmentChanged begins or ends to watch a namespace.
-func (c *Cluster) enrolmentChanged(before, after any) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if after == nil {
-		name := before.(*rbacv1.RoleBinding).Namespace
-		c.namespaces[name].stop()
-		delete(c.namespaces, name)
+// enrolmentChanged starts, restarts or stops the watches of a namespace.
+func (c *Cluster) enrolmentChanged(before, after *rbacv1.RoleBinding) {
+	if before != nil && after != nil && slices.Equal(before.Subjects, after.Subjects) {
 		return
 	}
-	binding := after.(*rbacv1.RoleBinding)
-	name := binding.Namespace
+	name := cmp.Or(after, before).Namespace
+	defer c.accountSets.replay(name)
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if n := c.namespaces[name]; n != nil {
-		if was, ok := before.(*rbacv1.RoleBinding); !ok || slices.Equal(was.Subjects, binding.Subjects) {
-			return
-		}
-		n.stop() // what it was not let read it asks for ever more seldom
+		n.stop()
+		n.settle() // nobody waits for what is no longer enrolled
+		delete(c.namespaces, name)
 	}
-	n := &namespace{cluster: c, name: name, again: make(chan struct{}, 1), looked: make(chan struct{})}
+	if len(c.enrolments.list(name)) > 0 {
+		c.namespaces[name] = c.startNamespace(name)
+	}
+}
+
+func (c *Cluster) startNamespace(name string) *namespace {
+	n := &namespace{cluster: c, name: name, looked: make(chan struct{})}
 	n.settle = sync.OnceFunc(func() { close(n.looked) })
 	n.live, n.stop = context.WithCancel(c.run)
-	c.namespaces[name] = n
-	c.running.Go(func() { n.run(n.live) })
+	n.secrets = newMirror(keepAccountSecret, n.secretChanged)
+	n.releases = newMirror(func(o any) *Release { return c.ReadRelease(o.(*unstructured.Unstructured)) }, n.releaseChanged)
+	n.secrets.entered, n.releases.entered = n.stateChanged, n.stateChanged
+	report := c.reporter("Secrets and HelmReleases", "namespace", name)
+	n.secrets.start(n.live, c, sourceOf(c.client.CoreV1().Secrets(name), accountsecret.Label+"=true", ""), report)
+	n.releases.start(n.live, c, c.optionalSource(ReleaseResource, name, accountsecret.KindLabel), report)
+	return n
+}
+
+// keepAccountSecret drops a Secret that has the label but not the name of an account Secret: the admission policies
+// guard only those names.
+func keepAccountSecret(object any) *corev1.Secret {
+	secret := object.(*corev1.Secret)
+	if _, _, ok := accountsecret.Split(secret.Name); !ok {
+		return nil
+	}
+	secret.ManagedFields = nil
+	return secret
+}
+
+func (c *Cluster) namespace(name string) *namespace {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.namespaces[name]
+}
+
+func (c *Cluster) isReady(name string) bool {
+	n := c.namespace(name)
+	return n != nil && n.ready.Load()
 }
 
 func (c *Cluster) all() []*namespace {
@@ -80,158 +116,58 @@ func (n *namespace) Name() string { return n.name }
 // Done is closed then.
 func (n *namespace) Done() <-chan struct{} { return n.looked }
 
-// run keeps the caches until ctx is done. When they are to be read anew the old ones serve until the new ones are
-// complete.
-func (n *namespace) run(ctx context.Context) {
-	defer n.settle() // nobody waits for what is no longer enrolled
-	stop := context.CancelFunc(func() {})
-	for ctx.Err() == nil {
-		next, err := n.newContent()
-		if err != nil {
-			panic(err) // it is set up wrong, whatever the API server has
-		}
-		reading, stopReading := context.WithCancel(ctx)
-		var synced []cache.DoneChecker
-		for _, informer := range next.informers() {
-			n.cluster.running.Go(func() { informer.RunWithContext(reading) })
-			synced = append(synced, informer.HasSyncedChecker())
-		}
-		if cache.WaitFor(ctx, "", synced...) {
-			n.current.Store(next)
-			stop()
-			n.settle()
-			select {
-			case <-n.again: // what asked for it while this was read is looked at again now
-			default:
-			}
-			n.tell(next)
-			select {
-			case <-ctx.Done():
-			case <-n.again:
-			}
-		}
-		stop = stopReading
+func (n *namespace) forbidden() bool { return n.secrets.is(forbidden) || n.releases.is(forbidden) }
+
+// stateChanged reports everything in the namespace once both mirrors have synced.
+func (n *namespace) stateChanged() {
+	if n.forbidden() {
+		n.settle()
 	}
-	stop()
+	if !n.secrets.is(synced) || !n.releases.is(synced) || n.ready.Swap(true) {
+		return
+	}
+	n.settle()
+	n.secrets.replay(n.name)
+	n.releases.replay(n.name)
+	n.cluster.accountSets.replay(n.name)
+	n.cluster.roles.replay(n.name)
+	n.cluster.bindings.replay(n.name)
 }
 
-func (n *namespace) newContent() (*content, error) {
-	c := n.cluster
-	content := &content{
-		secrets: coreinformers.NewFilteredSecretInformer(c.client, n.name, 0, cache.Indexers{},
-			func(l *metav1.ListOptions) { l.LabelSelector = accountsecret.Label + "=true" }),
-		releases: dynamicinformer.NewFilteredDynamicInformer(c.objects, ReleaseResource, n.name, 0, cache.Indexers{},
-			func(l *metav1.ListOptions) { l.LabelSelector = accountsecret.KindLabel }).Informer(),
+func (n *namespace) secretChanged(before, after *corev1.Secret) {
+	if n.ready.Load() {
+		n.cluster.notify.Secret(before, after)
 	}
-	if c.Grants {
-		content.roles = rbacinformers.NewRoleInformer(c.client, n.name, 0, cache.Indexers{})
-		content.bindings = rbacinformers.NewRoleBindingInformer(c.client, n.name, 0, cache.Indexers{})
-	}
-	report := c.reporter("what is enrolled", "namespace", n.name)
-	failed := func(err error) {
-		if apierrors.IsForbidden(err) {
-			n.settle()
-		}
-		report(err)
-	}
-	err := prepare(content.releases, c.transformRelease, failed)
-	for _, informer := range content.informers() {
-		if informer != content.releases {
-			err = errors.Join(err, prepare(informer, trim, failed))
-		}
-	}
-	return content, err
 }
 
-func (c *content) informers() []cache.SharedIndexInformer {
-	all := []cache.SharedIndexInformer{c.secrets, c.releases, c.roles, c.bindings}
-	return slices.DeleteFunc(all, func(i cache.SharedIndexInformer) bool { return i == nil })
-}
-
-// trim leaves out what nobody reads: of Roles and RoleBindings that are no grants all but their names.
-func trim(o any) (any, error) {
-	object, ok := o.(metav1.Object)
-	if !ok {
-		return o, nil
+func (n *namespace) releaseChanged(before, after *Release) {
+	if !n.ready.Load() {
+		return
 	}
-	object.SetManagedFields(nil)
-	if strings.HasPrefix(object.GetName(), enrolment.GrantPrefix) {
-		return o, nil
+	if after != nil {
+		n.fit(after)
 	}
-	meta := metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), ResourceVersion: object.GetResourceVersion()}
-	switch o.(type) {
-	case *rbacv1.Role:
-		return &rbacv1.Role{ObjectMeta: meta}, nil
-	case *rbacv1.RoleBinding:
-		return &rbacv1.RoleBinding{ObjectMeta: meta}, nil
-	}
-	return o, nil
-}
-
-// tell tells of all that is there, and from then on of what changes.
-func (n *namespace) tell(content *content) {
-	follow := func(informer cache.SharedIndexInformer, changed func(before, after any)) {
-		if informer != nil {
-			_, _ = informer.AddEventHandler(handler(changed)) // it fails only when the informer has stopped
-		}
-	}
-	follow(content.secrets, n.cluster.secretChanged)
-	follow(content.releases, n.releaseChanged)
-	follow(content.roles, n.cluster.grantChanged)
-	follow(content.bindings, n.cluster.grantChanged)
-}
-
-func (n *namespace) releaseChanged(before, after any) {
-	old, _ := before.(*releaseObject)
-	now, _ := after.(*releaseObject)
-	if now != nil {
-		n.fit(now.release)
-	}
-	if old != nil && now != nil && old.release.same(now.release) {
+	if before != nil && after != nil && before.same(after) {
 		return // its status, which wakes nobody
 	}
-	if now == nil {
-		now = old
-	}
-	n.cluster.notify.Release(now.release.Key())
+	n.cluster.notify.Release(cmp.Or(after, before).Key())
 }
 
 // fit has the namespace read anew where an application's definition reads something else of its values than is there. It is
 // asked when either changes: they come by watches of their own, and both may have changed while the namespace was read.
 func (n *namespace) fit(r *Release) {
 	if d, ok := n.cluster.Definition(r.Kind); ok && !r.Fits(d.Block) {
-		select {
-		case n.again <- struct{}{}:
-		default:
-		}
+		n.releases.relist()
 	}
-}
-
-func (c *Cluster) secretChanged(before, after any) {
-	old, _ := before.(*corev1.Secret)
-	now, _ := after.(*corev1.Secret)
-	c.notify.Secret(old, now)
-}
-
-func (c *Cluster) grantChanged(before, after any) {
-	if after == nil {
-		after = before
-	}
-	object, ok := after.(metav1.Object)
-	if !ok || !strings.HasPrefix(object.GetName(), enrolment.GrantPrefix) {
-		return
-	}
-	c.notify.Grant(types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()})
 }
 
 // definitionChanged has the applications of a kind looked at.
 func (n *namespace) definitionChanged(kind string) {
-	content := n.current.Load()
-	if content == nil {
+	if !n.ready.Load() {
 		return // all are told of when they have been read
 	}
-	for _, o := range content.releases.GetIndexer().List() {
-		if r := o.(*releaseObject).release; r.Kind == kind {
+	for _, r := range append(n.releases.list(n.name), n.cluster.accountSets.list(n.name)...) {
+		if r.Kind == kind {
 			n.fit(r)
 			n.cluster.notify.Release(r.Key())
 		}
@@ -240,50 +176,59 @@ func (n *namespace) definitionChanged(kind string) {
 
 // read returns the caches of a namespace, and waits for them for up to patience. The error is Forbidden where the
 // namespace is not enrolled, ServiceUnavailable where it could not be read in time.
-func (c *Cluster) read(ctx context.Context, name string) (*content, error) {
+func (c *Cluster) read(ctx context.Context, name string) (*namespace, error) {
+	if n := c.namespace(name); n != nil && n.ready.Load() {
+		return n, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if !c.enrolled.HasSynced() && !cache.WaitFor(ctx, "", c.enrolled.HasSyncedChecker()) {
-		return nil, apierrors.NewServiceUnavailable("it is not known yet which namespaces are enrolled")
+	if err := c.awaitEnrolments(ctx); err != nil {
+		return nil, err
 	}
-	c.mu.RLock()
-	n := c.namespaces[name]
-	c.mu.RUnlock()
+	n := c.namespace(name)
 	if n == nil {
-		return nil, apierrors.NewForbidden(corev1.Resource("secrets"), "", fmt.Errorf("namespace %s is not enrolled", name))
+		return nil, apierrors.NewForbidden(v1alpha1.Resource(event.Resource), "", fmt.Errorf("namespace %s is not enrolled", name))
 	}
+	return n, n.await(ctx)
+}
+
+func (c *Cluster) awaitEnrolments(ctx context.Context) error {
+	if c.enrolments.is(pending) && !cache.WaitFor(ctx, "", c.enrolments) {
+		return apierrors.NewServiceUnavailable("the list of enrolled namespaces has not synced yet")
+	}
+	return nil
+}
+
+func (n *namespace) await(ctx context.Context) error {
 	select {
 	case <-n.looked:
 	case <-ctx.Done():
 	}
-	if content := n.current.Load(); content != nil {
-		return content, nil
+	if !n.ready.Load() {
+		return apierrors.NewServiceUnavailable(fmt.Sprintf("the account Secrets of namespace %s have not synced yet", n.name))
 	}
-	return nil, apierrors.NewServiceUnavailable(fmt.Sprintf("the account Secrets of namespace %s are not read yet", name))
+	return nil
 }
 
-// Release returns an application by its HelmRelease's namespace and name.
+// Release returns an application by the namespace and name of its HelmRelease or AccountSet.
 func (c *Cluster) Release(namespace, name string) (*Release, bool) {
-	content, err := c.read(context.Background(), namespace)
+	n, err := c.read(context.Background(), namespace)
 	if err != nil {
 		return nil, false
 	}
-	o, ok := get[*releaseObject](content.releases, namespace, name)
-	if !ok {
-		return nil, false
-	}
-	return o.release, true
+	r := n.application(name)
+	return r, r != nil
 }
 
 // AccountSecret returns an account Secret by name. The error is NotFound where there is none, Forbidden where the
 // namespace is not enrolled, ServiceUnavailable where it could not be read in time.
 func (c *Cluster) AccountSecret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
-	content, err := c.read(ctx, namespace)
+	n, err := c.read(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	secret, ok := get[*corev1.Secret](content.secrets, namespace, name)
-	if !ok || !named(secret) {
+	secret := n.secrets.get(namespace, name)
+	if secret == nil {
 		return nil, apierrors.NewNotFound(corev1.Resource("secrets"), name)
 	}
 	return secret, nil
@@ -291,58 +236,43 @@ func (c *Cluster) AccountSecret(ctx context.Context, namespace, name string) (*c
 
 // AccountSecrets returns all account Secrets of a namespace, in no order, with the errors of AccountSecret but NotFound.
 func (c *Cluster) AccountSecrets(ctx context.Context, namespace string) ([]*corev1.Secret, error) {
-	content, err := c.read(ctx, namespace)
+	n, err := c.read(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	return content.accountSecrets(), nil
+	return n.secrets.list(namespace), nil
 }
 
 // AllAccountSecrets returns all account Secrets in the caches, in no order.
 func (c *Cluster) AllAccountSecrets() []*corev1.Secret {
 	var secrets []*corev1.Secret
 	for _, n := range c.all() {
-		if content := n.current.Load(); content != nil {
-			secrets = append(secrets, content.accountSecrets()...)
+		if n.ready.Load() {
+			secrets = append(secrets, n.secrets.list(n.name)...)
 		}
 	}
 	return secrets
 }
 
-func (c *content) accountSecrets() []*corev1.Secret {
-	objects := c.secrets.GetIndexer().List()
-	secrets := make([]*corev1.Secret, 0, len(objects))
-	for _, o := range objects {
-		if secret := o.(*corev1.Secret); named(secret) {
-			secrets = append(secrets, secret)
-		}
-	}
-	return secrets
-}
-
-// named reports whether a Secret with the label has the name of an account's too: the admission policies keep others'
-// hands off those alone.
-func named(secret *corev1.Secret) bool {
-	_, _, ok := accountsecret.Split(secret.Name)
-	return ok
-}
-
-// Grant returns the Role and the RoleBinding of a name, each nil if there is none. Options.Grants must be set.
-func (c *Cluster) Grant(ctx context.Context, namespace, name string) (*rbacv1.Role, *rbacv1.RoleBinding, error) {
-	content, err := c.read(ctx, namespace)
-	if err != nil {
+// SyncedAccountSecrets returns the account Secrets of all enrolled namespaces, or ServiceUnavailable until each has
+// synced. Namespaces whose RoleBinding does not authorize this identity are returned in denied instead: any namespace
+// admin can create such a binding, and must not be able to block the list.
+func (c *Cluster) SyncedAccountSecrets(ctx context.Context) (secrets []*corev1.Secret, denied []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if err := c.awaitEnrolments(ctx); err != nil {
 		return nil, nil, err
 	}
-	role, _ := get[*rbacv1.Role](content.roles, namespace, name)
-	binding, _ := get[*rbacv1.RoleBinding](content.bindings, namespace, name)
-	return role, binding, nil
-}
-
-func get[T any](informer cache.SharedIndexInformer, namespace, name string) (object T, ok bool) {
-	o, ok, err := informer.GetIndexer().GetByKey(namespace + "/" + name)
-	if err != nil || !ok {
-		return object, false
+	for _, n := range c.all() {
+		switch err := n.await(ctx); {
+		case err == nil:
+			secrets = append(secrets, n.secrets.list(n.name)...)
+		case n.forbidden():
+			denied = append(denied, n.name)
+		default:
+			return nil, nil, err
+		}
 	}
-	object, ok = o.(T)
-	return object, ok
+	slices.Sort(denied)
+	return secrets, denied, nil
 }

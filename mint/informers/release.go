@@ -25,7 +25,7 @@ var (
 	DefinitionResource = schema.GroupVersionResource{Group: "cozystack.io", Version: "v1alpha1", Resource: "applicationdefinitions"}
 )
 
-// A Release is one application, as its HelmRelease has it.
+// A Release is one application, as its HelmRelease or AccountSet has it.
 type Release struct {
 	Namespace         string
 	Name              string // the HelmRelease's: prefix and application
@@ -44,12 +44,14 @@ type Release struct {
 	Deployed   time.Time     // since when what runs has its values, zero if that is not known; whole seconds of Flux's clock
 	Behind     bool          // Flux has not brought it the newest values yet, or cannot
 
+	AccountSet *AccountSet // nil for a HelmRelease
+
 	reads *definition.Reads // what of the values is there; nil: all
 }
 
 // Identity is what its account Secrets belong to.
 func (r *Release) Identity() accountsecret.Application {
-	return accountsecret.Application{Namespace: r.Namespace, Release: r.Name, UID: r.UID, Kind: r.Kind, Name: r.Application}
+	return accountsecret.Application{Namespace: r.Namespace, Release: r.Name, UID: r.UID, Kind: r.Kind, Name: r.Application, AccountSet: r.AccountSet != nil}
 }
 
 // Key is that of its HelmRelease.
@@ -60,7 +62,7 @@ func (r *Release) Key() types.NamespacedName {
 // same reports whether two states of an application say the same, but for what wakes nobody: whether it is suspended.
 func (r *Release) same(other *Release) bool {
 	return r.Deployed.Equal(other.Deployed) && slices.Equal(r.ValuesFrom, other.ValuesFrom) &&
-		(r.Behind == other.Behind || len(r.ValuesFrom) == 0) && r.Declares(other)
+		(r.Behind == other.Behind || len(r.ValuesFrom) == 0) && r.Declares(other) && reflect.DeepEqual(r.reads, other.reads)
 }
 
 // Declares reports whether two states of an application are of one and declare the same accounts.
@@ -100,12 +102,6 @@ type Definition struct {
 	Err             error // why the kind is not served; nil if it is, or has no block
 }
 
-// A releaseObject is what the cache keeps of a HelmRelease.
-type releaseObject struct {
-	metav1.ObjectMeta
-	release *Release
-}
-
 type definitionObject struct {
 	metav1.ObjectMeta
 	definition *Definition
@@ -114,15 +110,6 @@ type definitionObject struct {
 // keptMeta is what a cache needs of an object's metadata.
 func keptMeta(o *unstructured.Unstructured) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID(), ResourceVersion: o.GetResourceVersion()}
-}
-
-// transformRelease reads a HelmRelease into what is kept of it.
-func (c *Cluster) transformRelease(o any) (any, error) {
-	u, ok := o.(*unstructured.Unstructured)
-	if !ok {
-		return o, nil // seen before
-	}
-	return &releaseObject{ObjectMeta: keptMeta(u), release: c.ReadRelease(u)}, nil
 }
 
 // ReadRelease reads a HelmRelease as the caches do: of its values what its kind's definition reads.
@@ -138,15 +125,19 @@ func (c *Cluster) ReadRelease(u *unstructured.Unstructured) *Release {
 
 // ReadRelease reads a HelmRelease. What is returned shares the values of u.
 func ReadRelease(u *unstructured.Unstructured) *Release {
-	values, err := readValues(u)
-	labels := u.GetLabels()
-	flux := readFlux(u)
+	r, labels, flux := readMetadata(u), u.GetLabels(), readFlux(u)
+	r.Kind, r.Application = labels[accountsecret.KindLabel], labels[accountsecret.NameLabel]
+	r.Values, r.ValuesErr = readValues(u)
+	r.ValuesFrom, r.Suspended = readEntries(u), readSuspended(u)
+	r.Deployed, r.Behind = flux.deployed(), flux.behind(u.GetAnnotations()[ReconcileAnnotation])
+	return r
+}
+
+// readMetadata reads what HelmReleases and AccountSets have in common.
+func readMetadata(u *unstructured.Unstructured) *Release {
 	return &Release{
 		Namespace: u.GetNamespace(), Name: u.GetName(), UID: u.GetUID(), ResourceVersion: u.GetResourceVersion(),
-		Kind: labels[accountsecret.KindLabel], Application: labels[accountsecret.NameLabel],
-		Values: values, ValuesErr: err, CreationTimestamp: u.GetCreationTimestamp().Time,
-		Deleting: u.GetDeletionTimestamp() != nil, Restored: labels[restoreLabel] != "",
-		ValuesFrom: readEntries(u), Suspended: readSuspended(u), Deployed: flux.deployed(), Behind: flux.behind(u.GetAnnotations()[ReconcileAnnotation]),
+		CreationTimestamp: u.GetCreationTimestamp().Time, Deleting: u.GetDeletionTimestamp() != nil, Restored: u.GetLabels()[restoreLabel] != "",
 	}
 }
 

@@ -119,10 +119,10 @@ func (s *Sandbox) applyFiles(ctx context.Context, namespace string, names ...str
 }
 
 func (s *Sandbox) layCustomResources(ctx context.Context) error {
-	if err := s.applyFiles(ctx, "", "crds/helmreleases.yaml", "crds/applicationdefinitions.yaml"); err != nil {
+	if err := s.applyFiles(ctx, "", "crds/helmreleases.yaml", "crds/applicationdefinitions.yaml", "crds/accountsets.yaml"); err != nil {
 		return err
 	}
-	if err := s.awaitResources(ctx, HelmReleases, ApplicationDefinitions); err != nil {
+	if err := s.awaitResources(ctx, HelmReleases, ApplicationDefinitions, AccountSets); err != nil {
 		return err
 	}
 	s.say("the custom resources are served")
@@ -171,7 +171,7 @@ func (s *Sandbox) LayEngine(ctx context.Context, kind string, resource schema.Gr
 
 // layAccess lays mintlog's roles and tokens, and the tenants.
 func (s *Sandbox) layAccess(ctx context.Context) error {
-	if err := s.applyFiles(ctx, "", "rbac/mintlog.yaml", "rbac/tenants.yaml"); err != nil {
+	if err := s.applyFiles(ctx, "", "rbac/mintlog.yaml", "rbac/tenants.yaml", "rbac/accountsets-policy.yaml"); err != nil {
 		return err
 	}
 	for _, name := range []string{"mint", "accounts", "projector", "ingest", "archiver"} {

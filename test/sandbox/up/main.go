@@ -90,9 +90,10 @@ func (h home) start(ctx context.Context) error {
 		return err
 	}
 	fmt.Print(`
-The sandbox runs. To be jane, admin of its tenant acme (or ivan, olga, root), in a shell:
+The sandbox is running. To act as jane, an admin of tenant-acme (or as ivan, olga or root):
 
   export PATH=$PWD/bin:$PATH; . .sandbox/env; export KUBECONFIG=$KUBECONFIG_JANE
+  kubectl get accountsets
   kubectl credentials list
 
 To stop it: make sandbox-down
@@ -127,6 +128,12 @@ func (h home) lay(ctx context.Context, s *sandbox.Sandbox) error {
 		return err
 	}
 	if _, err := s.LayApplication(ctx, sandbox.TenantAcme, "orders", "app", "Report.Reader"); err != nil {
+		return err
+	}
+	if err := s.AllowAccountSets(ctx, "postgres"); err != nil {
+		return err
+	}
+	if _, err := s.ApplyAccountSet(ctx, sandbox.TenantAcme, "Postgres", "orders", "blue", "green"); err != nil {
 		return err
 	}
 	variables := [][2]string{

@@ -1,0 +1,22 @@
+# PostgreSQL roles in spec.managed.roles of a CloudNativePG Cluster that is named like the AccountSet.
+apiVersion: cozystack.io/v1alpha1
+kind: ApplicationDefinition
+metadata:
+  name: postgres
+spec:
+  application:
+    kind: Postgres
+    singular: postgres
+    plural: postgreses
+    openAPISchema: |
+      {"type": "object", "properties": {"users": {"type": "object", "additionalProperties": {"type": "object"}}}}
+  release:
+    prefix: postgres-
+  credentials:
+    format: {name: scram-sha-256}
+    accounts:
+      - {kind: ValuesMap, path: users}
+      - {kind: Static, name: postgres, owner: platform}
+      - {kind: Static, name: streaming_replica, owner: platform}
+    secretLabels: {cnpg.io/reload: "true"}
+    status: {name: cloudnative-pg}

@@ -1,0 +1,22 @@
+# PostgreSQL roles as CloudNativePG DatabaseRole objects named <AccountSet>-<account>.
+apiVersion: cozystack.io/v1alpha1
+kind: ApplicationDefinition
+metadata:
+  name: postgresrole
+spec:
+  application:
+    kind: PostgresRole
+    singular: postgresrole
+    plural: postgresroles
+    openAPISchema: |
+      {"type": "object", "properties": {"users": {"type": "object", "additionalProperties": {"type": "object"}}}}
+  release:
+    prefix: postgresrole-
+  credentials:
+    format: {name: scram-sha-256}
+    accounts:
+      - {kind: ValuesMap, path: users}
+      - {kind: Static, name: postgres, owner: platform}
+      - {kind: Static, name: streaming_replica, owner: platform}
+    secretLabels: {cnpg.io/reload: "true"}
+    status: {name: cloudnative-pg-role}

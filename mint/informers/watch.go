@@ -1,0 +1,143 @@
+package informers
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/clock"
+)
+
+const (
+	// concurrentRequests bounds the lists and watches being opened. Thousands at once would each dial a connection.
+	concurrentRequests = 64
+	listTimeout        = time.Minute
+	// discoveryInterval is how often a process checks whether a missing CRD has been installed.
+	discoveryInterval = 5 * time.Second
+)
+
+var retryBackoff = wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 1, Steps: math.MaxInt32, Cap: 30 * time.Second}
+
+// A source is what a mirror lists and watches.
+type source struct {
+	list  cache.ListWithContextFunc
+	watch cache.WatchFuncWithContext
+	// optional names the resource if its CRD may be missing, in which case it has no objects.
+	optional schema.GroupVersionResource
+	// required keeps the mirror pending while RBAC denies the list.
+	required bool
+}
+
+type listWatcher[L runtime.Object] interface {
+	List(context.Context, metav1.ListOptions) (L, error)
+	Watch(context.Context, metav1.ListOptions) (watch.Interface, error)
+}
+
+func sourceOf[L runtime.Object](client listWatcher[L], labelSelector, fieldSelector string) source {
+	return source{
+		list: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			// Without a resource version the list is current, whichever kube-apiserver serves it.
+			o.LabelSelector, o.FieldSelector, o.ResourceVersion = labelSelector, fieldSelector, ""
+			return client.List(ctx, o)
+		},
+		watch: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			o.LabelSelector, o.FieldSelector = labelSelector, fieldSelector
+			return client.Watch(ctx, o)
+		},
+	}
+}
+
+func (c *Cluster) optionalSource(resource schema.GroupVersionResource, namespace, labelSelector string) source {
+	s := sourceOf(c.objects.Resource(resource).Namespace(namespace), labelSelector, "")
+	s.optional = resource
+	return s
+}
+
+// listThenWatch makes a reflector send a separate list, so that concurrentRequests bounds the initial load.
+type listThenWatch struct{ *cache.ListWatch }
+
+func (listThenWatch) IsWatchListSemanticsUnSupported() bool { return true }
+
+func (c *Cluster) throttled(s source) cache.ListerWatcher {
+	return listThenWatch{&cache.ListWatch{
+		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			if err := c.requests.Acquire(ctx, 1); err != nil {
+				return nil, err
+			}
+			defer c.requests.Release(1)
+			ctx, cancel := context.WithTimeout(ctx, listTimeout)
+			defer cancel()
+			return s.list(ctx, o)
+		},
+		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			if err := c.requests.Acquire(ctx, 1); err != nil {
+				return nil, err
+			}
+			defer c.requests.Release(1)
+			return s.watch(ctx, o)
+		},
+	}}
+}
+
+// start keeps the mirror in sync with the source until ctx is done.
+func (m *mirror[T]) start(ctx context.Context, c *Cluster, s source, report func(error)) {
+	reflector := cache.NewReflectorWithOptions(c.throttled(s), nil, m, cache.ReflectorOptions{Name: "mintlog"})
+	delay := retryBackoff.DelayWithReset(clock.RealClock{}, 2*time.Minute)
+	c.running.Go(func() {
+		for ctx.Err() == nil {
+			attempt, cancel := context.WithCancel(ctx)
+			m.mu.Lock()
+			m.restart = cancel
+			m.mu.Unlock()
+			switch err := reflector.ListAndWatchWithContext(attempt); {
+			case err == nil || attempt.Err() != nil:
+			case apierrors.IsNotFound(err) && !s.optional.Empty():
+				m.enter(synced)
+				c.awaitResource(attempt, s.optional)
+			case apierrors.IsForbidden(err) && !s.required:
+				m.enter(forbidden)
+				report(err)
+			default:
+				report(err)
+			}
+			select {
+			case <-attempt.Done():
+			case <-time.After(delay()):
+			}
+			cancel()
+		}
+	})
+}
+
+// relist lists the source again. The current objects are served until that list is complete.
+func (m *mirror[T]) relist() {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.restart != nil {
+		m.restart()
+	}
+}
+
+// awaitResource returns when discovery lists the resource, or ctx is done. All namespaces share one poll.
+func (c *Cluster) awaitResource(ctx context.Context, resource schema.GroupVersionResource) {
+	served := c.discovering.DoChan(resource.String(), func() (any, error) {
+		c.Log.Info("the CRD is not installed; continuing without it", "resource", resource.GroupResource().String())
+		return nil, wait.PollUntilContextCancel(c.run, discoveryInterval, false, func(ctx context.Context) (bool, error) {
+			var list metav1.APIResourceList
+			err := c.client.Discovery().RESTClient().Get().AbsPath("/apis", resource.Group, resource.Version).Do(ctx).Into(&list)
+			return err == nil && slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == resource.Resource }), nil
+		})
+	})
+	select {
+	case <-served:
+	case <-ctx.Done():
+	}
+}
