@@ -1,0 +1,1 @@
+../../../rbac/accountsets-policy.yaml
