@@ -1,6 +1,5 @@
-# A cluster of one node whose kube-apiserver writes its audit log to /var/log/audit/kube/audit.log, as
-# deploy/audit/kube-apiserver-file.yaml says. Give it to kind from the top folder of the repository: paths are relative to
-# where kind runs.
+# A one-node cluster with the audit settings of deploy/audit/kube-apiserver-file.yaml. Run kind from the repository root,
+# because hostPath is relative.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 name: mintlog
@@ -10,8 +9,7 @@ nodes:
       # policy.yaml, on the node where kube-apiserver looks for it.
       - {hostPath: deploy/audit, containerPath: /etc/kubernetes/mintlog, readOnly: true}
 kubeadmConfigPatches:
-  # kind takes the patch that has the version of its kubeadm and passes over the other: v1beta4 from Kubernetes 1.36 on,
-  # where arguments are a list,
+  # kind applies the patch that matches its kubeadm API: v1beta4 from Kubernetes 1.36,
   - |
     apiVersion: kubeadm.k8s.io/v1beta4
     kind: ClusterConfiguration
@@ -26,7 +24,7 @@ kubeadmConfigPatches:
       extraVolumes:
         - {name: mintlog, hostPath: /etc/kubernetes/mintlog, mountPath: /etc/kubernetes/mintlog, readOnly: true, pathType: Directory}
         - {name: audit, hostPath: /var/log/audit/kube, mountPath: /var/log/audit/kube, pathType: DirectoryOrCreate}
-  # and v1beta3 before, where they are a map.
+  # and v1beta3 before that.
   - |
     apiVersion: kubeadm.k8s.io/v1beta3
     kind: ClusterConfiguration

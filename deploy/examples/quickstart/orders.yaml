@@ -1,5 +1,4 @@
-# The application orders of the kind Postgres, as Cozystack lays it: a HelmRelease with the application's values. mintlog
-# reads HelmReleases and needs no Flux; without one nothing is deployed, and there are accounts all the same.
+# An application declared as a HelmRelease, as on Cozystack. It requires Flux's CRD or the chart value crds.helmReleases.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,5 +1,4 @@
-# A tenant without Cozystack: its namespace, and jane, who sees its credentials and may mint and revoke. mintlog's chart
-# brings both ClusterRoles.
+# A namespace in which the user jane can read, mint and revoke credentials. The chart provides both ClusterRoles.
 apiVersion: v1
 kind: Namespace
 metadata: {name: tenant-demo}

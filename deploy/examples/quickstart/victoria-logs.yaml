@@ -1,4 +1,4 @@
-# A VictoriaLogs to try things with: what it holds goes with its pod.
+# VictoriaLogs for evaluation. Its data is lost with the pod.
 apiVersion: v1
 kind: Namespace
 metadata: {name: logs}

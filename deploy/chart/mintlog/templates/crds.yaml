@@ -1,4 +1,8 @@
 {{- include "mintlog.values" . }}
+{{- if include "mintlog.bringsCRD" (dict "root" . "name" "accountsets.mintlog.github.io" "wanted" true "ownerAPI" "") }}
+---
+{{ include "mintlog.keptFile" (dict "root" . "file" "accountsets") }}
+{{- end }}
 {{- if include "mintlog.bringsDefinitionCRD" . }}
 ---
 {{ include "mintlog.keptFile" (dict "root" . "file" "applicationdefinitions") }}

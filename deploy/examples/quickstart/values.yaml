@@ -1,0 +1,3 @@
+definitions: {postgres: true}
+enrolledNamespaces: [tenant-demo]
+victorialogs: {url: "http://victoria-logs.logs:9428"}
