@@ -1,0 +1,95 @@
+package rotation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+)
+
+var (
+	// ErrInvalid means that the options are invalid, or unsuitable for the objects they name.
+	ErrInvalid = errors.New("cannot switch")
+	// ErrInUse means that the login to be minted may have clients. Options.Idle overrides it.
+	ErrInUse = errors.New("no login is known to be idle")
+	// ErrConcurrent means that another run, or a manual edit, changed the target Secret.
+	ErrConcurrent = errors.New("the target Secret was changed concurrently")
+)
+
+// Options describe a switch. Namespace, Credentials and Secret are required.
+type Options struct {
+	Namespace string
+	// Credentials are two logins of one application with the same privileges, in any order.
+	Credentials [2]string
+	// Secret names the target Secret, which is created if it does not exist.
+	Secret string
+	// URI is a connection URI without user information. If set, it is completed and stored under URIKey.
+	URI    *url.URL
+	URIKey string
+	// Restart lists every workload that uses the Secret. If it is empty, the old login is not revoked.
+	Restart []Workload
+	// Idle asserts that this credential has no clients, even though its password may be known.
+	Idle string
+	// IfOlder skips the switch while the password in the Secret is current and younger than this.
+	IfOlder time.Duration
+	// Settle is an additional delay between the mint and the update of the Secret.
+	Settle time.Duration
+	// LoginCheck, if set, is called before any change and prepares a check of the new password.
+	LoginCheck func(v1alpha1.CredentialSpec) (LoginFunc, error)
+	// DryRun runs all checks and changes nothing.
+	DryRun bool
+	// Progress receives one line per step. Lines never contain a password, but may quote the server.
+	Progress func(line string)
+}
+
+// A LoginFunc blocks until the engine accepts the password.
+type LoginFunc func(ctx context.Context, password string) error
+
+func invalid(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
+}
+
+func (o Options) validate() error {
+	switch {
+	case o.Credentials[0] == o.Credentials[1]:
+		return invalid("the two credentials must be different")
+	case application(o.Credentials[0]) != application(o.Credentials[1]):
+		return invalid("the two credentials must belong to the same application")
+	case len(validation.IsDNS1123Subdomain(o.Secret)) > 0:
+		return invalid("%q is not a valid Secret name", o.Secret)
+	case strings.HasSuffix(o.Secret, ".account"):
+		return invalid("the target must not be an account Secret")
+	case o.Idle != "" && !slices.Contains(o.Credentials[:], o.Idle):
+		return invalid("the idle login must be %s or %s", o.Credentials[0], o.Credentials[1])
+	case o.URI == nil:
+		return nil
+	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil:
+		return invalid("the URI must be SCHEME://HOST[:PORT][/DATABASE], without a username or password")
+	case len(validation.IsConfigMapKey(o.URIKey)) > 0, o.URIKey == corev1.BasicAuthUsernameKey, o.URIKey == corev1.BasicAuthPasswordKey:
+		return invalid("the URI key must be a valid Secret key other than username and password")
+	}
+	return nil
+}
+
+func application(credential string) string {
+	return credential[:strings.LastIndex(credential, ".")+1]
+}
+
+// data returns the keys that a switch writes.
+func (o Options) data(username, password string) map[string][]byte {
+	data := map[string][]byte{corev1.BasicAuthUsernameKey: []byte(username), corev1.BasicAuthPasswordKey: []byte(password)}
+	if o.URI != nil {
+		uri := *o.URI
+		uri.User = url.UserPassword(username, password)
+		data[o.URIKey] = []byte(uri.String())
+	}
+	return data
+}
