@@ -1,0 +1,128 @@
+package login
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/mintlog/mintlog/mint/client"
+)
+
+const (
+	attemptTimeout = 10 * time.Second
+	maxInterval    = 5 * time.Second // some engines lock an account after many failed logins
+
+	wrongPassword = "the engine rejects the password: it is wrong or not applied yet"
+)
+
+// An Account is one login on one database server.
+type Account struct {
+	engine, host       string
+	port               uint16
+	username, database string
+	tls                *tls.Config // nil disables TLS
+}
+
+// Address returns the server's HOST:PORT.
+func (a *Account) Address() string { return net.JoinHostPort(a.host, strconv.Itoa(int(a.port))) }
+
+// Wait logs in repeatedly until the password is accepted. It gives up at once on errors that waiting cannot fix, such as an
+// untrusted certificate.
+func (a *Account) Wait(ctx context.Context, password string, progress func(string)) error {
+	return client.Poll(ctx, maxInterval, progress, func(ctx context.Context) (string, error) {
+		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		if a.engine == postgresql {
+			return a.classify(a.postgresql(ctx, password))
+		}
+		return a.classify(a.mariadb(ctx, password))
+	})
+}
+
+func (a *Account) postgresql(ctx context.Context, password string) error {
+	config, err := pgconn.ParseConfig("host=localhost sslmode=disable")
+	if err != nil {
+		return err
+	}
+	// Override everything that PG* environment variables could have set.
+	config.Host, config.Port, config.Database = a.host, a.port, cmp.Or(a.database, "postgres")
+	config.User, config.Password = a.username, password
+	config.TLSConfig, config.Fallbacks, config.SSLCertMode, config.SSLNegotiation = a.tls, nil, "disable", "postgres"
+	config.RuntimeParams = map[string]string{"application_name": "kubectl-credentials"}
+	config.ValidateConnect, config.AfterConnect = nil, nil
+	config.RequireAuth, config.ChannelBinding = "scram-sha-256", "prefer"
+	connection, err := pgconn.ConnectConfig(ctx, config)
+	if err != nil {
+		return err
+	}
+	return connection.Close(ctx)
+}
+
+func (a *Account) mariadb(ctx context.Context, password string) error {
+	config := mysql.NewConfig()
+	config.Net, config.Addr, config.DBName, config.TLS = "tcp", a.Address(), a.database, a.tls
+	config.User, config.Passwd = a.username, password
+	config.Logger = &mysql.NopLogger{}
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return err
+	}
+	connection, err := connector.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	return connection.Close()
+}
+
+// classify turns the result of an attempt into success, a reason to retry or a permanent error.
+func (a *Account) classify(err error) (pending string, permanent error) {
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
+		switch server.Code {
+		case "3D000", "42501": // unknown database or no CONNECT privilege, both checked after the password
+			return "", nil
+		case "28P01":
+			return wrongPassword, nil
+		}
+		return server.Error(), nil
+	}
+	if server, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		switch server.Number {
+		case 1044, 1049: // inaccessible or unknown database, both checked after the password
+			return "", nil
+		case 1045:
+			return wrongPassword, nil
+		case 3159: // TLS is required
+			return "", server
+		}
+		return server.Error(), nil
+	}
+	switch {
+	case err == nil:
+		return "", nil
+	case !client.IsTransient(err) && isTLSError(err):
+		return "", fmt.Errorf("TLS handshake with %s failed: %w", a.Address(), err)
+	case isUnsupportedAuthentication(err):
+		return "", fmt.Errorf("%s uses an insecure or unsupported authentication method: %w", a.Address(), err)
+	}
+	return fmt.Sprintf("%s is unreachable: %v", a.Address(), err), nil
+}
+
+// Neither pgconn nor crypto/tls has error types for all handshake failures.
+func isTLSError(err error) bool {
+	return errors.Is(err, mysql.ErrNoTLS) || strings.Contains(err.Error(), "tls error") || strings.Contains(err.Error(), "tls: ")
+}
+
+func isUnsupportedAuthentication(err error) bool {
+	refusals := []error{mysql.ErrCleartextPassword, mysql.ErrOldPassword, mysql.ErrUnknownPlugin, mysql.ErrOldProtocol}
+	return strings.Contains(err.Error(), "require_auth") || slices.ContainsFunc(refusals, func(e error) bool { return errors.Is(err, e) })
+}
