@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -11,33 +10,53 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
 )
 
 // changeFlags are what mint and revoke have in common.
-type changeFlags struct{ id, dryRun string }
+type changeFlags struct {
+	id, dryRun string
+	revision   int64
+}
 
 func (f *changeFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.id, "if-id", "", "Only if this is the id of the newest entry of its history. What scripts should use.")
-	cmd.Flags().StringVar(&f.dryRun, "dry-run", "none", `"server": have everything checked, change nothing and print nothing on standard output.`)
+	cmd.Flags().StringVar(&f.id, "if-id", "", "Proceed only if the newest history entry has this ID. Recommended for scripts.")
+	cmd.Flags().Int64Var(&f.revision, "if-revision", 0, "Proceed only if the newest history entry has this revision. 0 requires that the account Secret does not exist.")
+	cmd.Flags().StringVar(&f.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks and change nothing.`)
+}
+
+// preconditions returns nil if no flag sets one.
+func (f *changeFlags) preconditions(cmd *cobra.Command) *v1alpha1.Preconditions {
+	var p v1alpha1.Preconditions
+	if cmd.Flags().Changed("if-id") {
+		p.ID = &f.id
+	}
+	if cmd.Flags().Changed("if-revision") {
+		p.Revision = &f.revision
+	}
+	if p == (v1alpha1.Preconditions{}) {
+		return nil
+	}
+	return &p
 }
 
 // open is what the flags ask for, and a connection to ask it on.
 func (f *changeFlags) open(cmd *cobra.Command, c *connection, subresource, argument string) (*client, call, *v1alpha1.Preconditions, error) {
-	a := call{credential: credentialName(argument), subresource: subresource, dryRun: f.dryRun == "server", conditional: cmd.Flags().Changed("if-id")}
-	var preconditions *v1alpha1.Preconditions
+	preconditions := f.preconditions(cmd)
+	a := call{credential: credentialName(argument), subresource: subresource, dryRun: f.dryRun == "server", conditional: preconditions != nil}
 	switch {
-	case a.conditional && f.id == "": // a script's unset variable must not mean "whatever it is"
-		return nil, a, nil, usage("--if-id is empty")
+	case cmd.Flags().Changed("if-id") && f.id == "": // a script's unset variable must not mean "whatever it is"
+		return nil, a, nil, usage("--if-id must not be empty")
 	case f.dryRun != "none" && f.dryRun != "server":
-		return nil, a, nil, usage("--dry-run is %q: it is server or none, for nothing but the server can tell", f.dryRun)
-	case a.conditional:
-		preconditions = &v1alpha1.Preconditions{ID: &f.id}
+		return nil, a, nil, usage("--dry-run must be server or none, not %q", f.dryRun)
+	case f.revision < 0:
+		return nil, a, nil, usage("--if-revision must not be negative")
 	}
 	client, err := c.open()
 	if err != nil {
 		return nil, a, nil, err
 	}
-	a.namespace = client.namespace
+	a.namespace, a.clusterFlags = client.namespace, client.clusterFlags
 	return client, a, preconditions, nil
 }
 
@@ -46,12 +65,12 @@ func newRevoke(c *connection) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "revoke NAME",
-		Short: "Replace the password by one that nobody knows",
-		Long: `Replace the password by one that nobody knows: for one that leaked. To let
-somebody in again, mint.
+		Short: "Invalidate a password",
+		Long: `Replace the password with a random one that is never shown. To restore access,
+mint a new password.
 
-The old password stops working as soon as the database has taken the change.
-Open connections may stay. Without a terminal to ask on, --yes is needed.`,
+The old password stops working once the database applies the change. Open
+connections may survive. Without a terminal, --yes is required.`,
 		Example: `  kubectl credentials revoke postgres-orders.app
   kubectl credentials revoke postgres-orders.app --yes --if-id "$id"
   kubectl credentials revoke postgres-orders.app --dry-run=server`,
@@ -64,31 +83,29 @@ Open connections may stay. Without a terminal to ask on, --yes is needed.`,
 			}
 			if !yes && !a.dryRun {
 				if !c.terminal.interactive {
-					return usage("there is no terminal to ask on: give --yes to revoke %s without being asked", printable.Name(a.credential))
+					return usage("cannot confirm without a terminal: pass --yes to revoke %s", printable.Name(a.credential))
 				}
-				question := fmt.Sprintf("Revoke the password of %s in %s? Whoever uses it will be locked out.", printable.Name(a.credential), printable.Name(a.namespace))
+				question := fmt.Sprintf("Revoke the password of %s in %s? Clients that use it will be locked out.", printable.Name(a.credential), printable.Name(a.namespace))
 				if err := confirm(cmd.Context(), c.terminal, question); err != nil {
 					return err
 				}
 			}
-			answer, err := client.change(cmd.Context(), a, v1alpha1.CredentialRevokeKind, preconditions)
+			status, err := client.typed.Revoke(cmd.Context(), a.credential, api.ChangeOptions{Preconditions: preconditions, DryRun: a.dryRun})
 			switch {
 			case err != nil:
-				return err
+				return client.explain(cmd.Context(), a, err)
 			case a.dryRun:
-				sayDryRun(c.terminal, a, "the password would be replaced by one that nobody knows", answer)
+				sayDryRun(c.terminal, a, "the password would be revoked", v1alpha1.MintStatus{Username: status.Username, Revision: status.Revision})
 				return nil
-			case answer.ID == "":
-				return other(a.unknown(), "the server answered without saying what it did")
 			}
-			c.terminal.say("The password of %s of %s in %s is revoked: nobody knows the new one.", printable.Name(answer.Username), printable.Name(a.credential), printable.Name(a.namespace))
-			c.terminal.say("The old one stops working as soon as the database has taken the change. Open connections may stay.")
-			c.terminal.say("Who changed it: %s", a.history())
+			c.terminal.say("Revoked the password for %s of %s in %s.", printable.Name(status.Username), printable.Name(a.credential), printable.Name(a.namespace))
+			c.terminal.say("It stops working once the database applies the change. Open connections may survive.")
+			c.terminal.sayHistory(a)
 			return nil
 		},
 	}
 	flags.add(cmd)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Do not ask.")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Skip the confirmation prompt.")
 	return cmd
 }
 
@@ -111,23 +128,16 @@ func confirm(ctx context.Context, t terminal, question string) error {
 	return other("", "not confirmed, nothing was changed")
 }
 
-// change asks for a mint or revoke. The answer to a revoke is that to a mint without a password.
-func (c *client) change(ctx context.Context, a call, kind string, preconditions *v1alpha1.Preconditions) (v1alpha1.MintStatus, error) {
-	body, err := json.Marshal(map[string]any{
-		"apiVersion": v1alpha1.SchemeGroupVersion.String(), "kind": kind, "spec": v1alpha1.MintSpec{Preconditions: preconditions},
-	})
+func (c *client) mint(ctx context.Context, a call, preconditions *v1alpha1.Preconditions) (v1alpha1.MintStatus, error) {
+	status, err := c.typed.Mint(ctx, a.credential, api.ChangeOptions{Preconditions: preconditions, DryRun: a.dryRun})
 	if err != nil {
-		return v1alpha1.MintStatus{}, fmt.Errorf("encoding the request: %w", err)
+		return status, c.explain(ctx, a, err)
 	}
-	var answer v1alpha1.CredentialMint
-	if err := c.post(ctx, a, body, &answer); err != nil {
-		return v1alpha1.MintStatus{}, err
-	}
-	return answer.Status, nil
+	return status, nil
 }
 
 func sayDryRun(t terminal, a call, would string, answer v1alpha1.MintStatus) {
-	fmt.Fprintf(t.err, "Dry run: for user %s of %s in %s %s", printable.Name(answer.Username), printable.Name(a.credential), printable.Name(a.namespace), would)
+	fmt.Fprintf(t.err, "Dry run: for user %s of %s in %s, %s", printable.Name(answer.Username), printable.Name(a.credential), printable.Name(a.namespace), would)
 	if answer.Revision > 0 {
 		fmt.Fprintf(t.err, ", as revision %d", answer.Revision)
 	}

@@ -10,25 +10,24 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
-	"sigs.k8s.io/json"
 
+	"github.com/mintlog/mintlog/cmd/internal/suggest"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
 )
 
 // readRetries is how often a read is repeated while the server asks for it by Retry-After. A mint or revoke is sent
 // once: a 503 does not say that nothing was stored, a repeat under --if-id would then collide with itself, and every
 // mint is an entry of the history and work for the engine's operator. The exit code tells a script to repeat.
-const readRetries = 3
+const readRetries = api.ReadRetries
 
 // completionTimeout is how long a shell waits for names.
 const completionTimeout = 3 * time.Second
@@ -36,6 +35,7 @@ const completionTimeout = 3 * time.Second
 // A connection is the way from the command line's flags to the API server.
 type connection struct {
 	flags    *genericclioptions.ConfigFlags
+	flagSet  *pflag.FlagSet
 	terminal terminal
 	level    int // of what is told about requests
 }
@@ -46,22 +46,20 @@ func (c *connection) open() (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.APIPath = "/apis"
-	config.GroupVersion = &v1alpha1.SchemeGroupVersion
-	config.ContentType = runtime.ContentTypeJSON
-	config.AcceptContentTypes = runtime.ContentTypeJSON
-	config.NegotiatedSerializer = statusCodec()
 	config.WarningHandler = warnings{c.terminal}
 	config.UserAgent = fmt.Sprintf("kubectl-credentials/%s (%s/%s)", version.Number(), goruntime.GOOS, goruntime.GOARCH)
 	config.QPS = -1 // a command asks what it needs to; priority and fairness are the server's
 	if c.level >= tellRequests {
 		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return teller{next: next, terminal: c.terminal} })
 	}
-	r, err := rest.RESTClientFor(config)
+	typed, err := api.New(config, namespace)
 	if err != nil {
 		return nil, other("", "preparing the connection: %w", err)
 	}
-	return &client{rest: r, namespace: namespace}, nil
+	return &client{
+		typed: typed, rest: typed.RESTClient(), config: config, namespace: namespace,
+		clusterFlags: suggest.Flags(c.flagSet, "cluster", "server", "user"),
+	}, nil
 }
 
 // nowhere is the server that kubectl's flags stand for where nothing names one.
@@ -69,7 +67,7 @@ const nowhere = "http://localhost:8080"
 
 func (c *connection) configuration() (*rest.Config, string, error) {
 	if _, err := clientcmd.ParseTimeout(*c.flags.Timeout); err != nil {
-		return nil, "", usage("--request-timeout is %q: it is a number of seconds, or one with its unit such as 1s, 2m, 3h", *c.flags.Timeout)
+		return nil, "", usage("--request-timeout must be a number of seconds or a duration such as 2m, not %q", *c.flags.Timeout)
 	}
 	loader := c.flags.ToRawKubeConfigLoader()
 	raw, err := loader.RawConfig()
@@ -81,14 +79,14 @@ func (c *connection) configuration() (*rest.Config, string, error) {
 		return nil, "", unreadable(err)
 	}
 	if problems := rest.IsValidPathSegmentName(namespace); len(problems) > 0 {
-		return nil, "", usage("%q is not the name of a namespace: it %s", namespace, strings.Join(problems, ", "))
+		return nil, "", usage("%q is not a valid namespace name: it %s", namespace, strings.Join(problems, ", "))
 	}
 	config, err := c.flags.ToRESTConfig()
 	if err != nil {
 		return nil, "", unreadable(err)
 	}
 	if len(raw.Clusters) == 0 && *c.flags.APIServer == "" && config.Host == nowhere {
-		return nil, "", other("Give --kubeconfig, or set KUBECONFIG.", "no kubeconfig names a cluster")
+		return nil, "", other("Set --kubeconfig or KUBECONFIG.", "no cluster is configured")
 	}
 	return config, namespace, nil
 }
@@ -99,13 +97,6 @@ func unreadable(kubeconfig error) *failure {
 		hint = "See kubectl config get-contexts."
 	}
 	return other(hint, "reading the kubeconfig: %w", kubeconfig)
-}
-
-// statusCodec decodes the errors of API servers, which is all that is decoded by the client library.
-func statusCodec() runtime.NegotiatedSerializer {
-	scheme := runtime.NewScheme()
-	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
-	return serializer.NewCodecFactory(scheme).WithoutConversion()
 }
 
 // warnings prints what the server puts into Warning headers.
@@ -129,7 +120,7 @@ type teller struct {
 func (t teller) RoundTrip(r *http.Request) (*http.Response, error) {
 	began := time.Now()
 	response, err := t.next.RoundTrip(r)
-	came := "no answer"
+	came := "no response"
 	if err == nil {
 		came = response.Status
 	}
@@ -139,8 +130,16 @@ func (t teller) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // A client speaks to the credentials of one namespace. Its errors are failures.
 type client struct {
-	rest      rest.Interface
-	namespace string
+	typed        *api.Client
+	rest         rest.Interface // for output that is passed through as the server sent it
+	config       *rest.Config
+	namespace    string
+	clusterFlags string
+}
+
+// call describes a request for a credential, or for the list if the name is empty.
+func (c *client) call(credential string) call {
+	return call{namespace: c.namespace, credential: credential, clusterFlags: c.clusterFlags}
 }
 
 // list returns the body of a namespace's list in the media type asked for. An empty selector is everything.
@@ -150,70 +149,42 @@ func (c *client) list(ctx context.Context, namespace, selector, accept string) (
 		request.Param("labelSelector", selector)
 	}
 	if accept == acceptTable {
-		request.Param("includeObject", string(metav1.IncludeNone))
+		request.Param("includeObject", string(metav1.IncludeObject))
 	}
-	return c.answer(ctx, request, call{namespace: namespace})
+	return c.answer(ctx, request, call{namespace: namespace, clusterFlags: c.clusterFlags})
 }
 
 // get returns the body of one credential.
 func (c *client) get(ctx context.Context, credential string) ([]byte, error) {
-	return c.answer(ctx, c.reading(credential), call{namespace: c.namespace, credential: credential})
+	request := c.rest.Get().Namespace(c.namespace).Resource(v1alpha1.CredentialResource).Name(credential).MaxRetries(readRetries)
+	return c.answer(ctx, request, c.call(credential))
 }
 
 // credential reads one credential. Its failure suggests no other name.
 func (c *client) credential(ctx context.Context, name string) (v1alpha1.Credential, error) {
-	text, err := c.answer(ctx, c.reading(name), call{namespace: c.namespace})
+	credential, err := c.typed.Get(ctx, name)
 	if err != nil {
-		return v1alpha1.Credential{}, err
+		return v1alpha1.Credential{}, c.call(name).failed(err)
 	}
-	return decodeCredential(text)
-}
-
-func (c *client) reading(credential string) *rest.Request {
-	return c.rest.Get().Namespace(c.namespace).Resource(v1alpha1.CredentialResource).Name(credential).MaxRetries(readRetries)
-}
-
-func decodeCredential(text []byte) (v1alpha1.Credential, error) {
-	var answer v1alpha1.Credential
-	if err := json.UnmarshalCaseSensitivePreserveInts(text, &answer); err != nil {
-		return answer, other("", "the server's answer is not a credential: %w", err)
-	}
-	if answer.Kind != v1alpha1.CredentialKind {
-		return answer, other("", "the server's answer is not a credential")
-	}
-	return answer, nil
-}
-
-// post sends the body of a mint or revoke, once, and decodes the answer.
-func (c *client) post(ctx context.Context, a call, body []byte, answer any) error {
-	request := c.rest.Post().Namespace(c.namespace).Resource(v1alpha1.CredentialResource).Name(a.credential).SubResource(a.subresource).
-		Param("fieldValidation", metav1.FieldValidationStrict).Body(body).
-		SetHeader("Content-Type", runtime.ContentTypeJSON).MaxRetries(0)
-	if a.dryRun {
-		request.Param("dryRun", metav1.DryRunAll)
-	}
-	text, err := c.answer(ctx, request, a)
-	if err != nil {
-		return err
-	}
-	if json.UnmarshalCaseSensitivePreserveInts(text, answer) != nil {
-		// The error may quote what it could not read, and that may be the password.
-		return other(a.unknown(), "the server's answer could not be read")
-	}
-	return nil
+	return *credential, nil
 }
 
 func (c *client) answer(ctx context.Context, request *rest.Request, a call) ([]byte, error) {
 	result := request.Do(ctx)
 	if err := result.Error(); err != nil {
-		f := a.failed(err)
-		if f.code == exitNotFound && a.credential != "" && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse) {
-			f.hint = c.suggest(ctx, a.credential) + f.hint
-		}
-		return nil, f
+		return nil, c.explain(ctx, a, err)
 	}
 	text, _ := result.Raw()
 	return text, nil
+}
+
+// explain turns the error of a request into a failure, and suggests a similar name if the credential was not found.
+func (c *client) explain(ctx context.Context, a call, err error) *failure {
+	f := a.failed(err)
+	if f.code == exitNotFound && a.credential != "" && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse) {
+		f.hint = c.suggest(ctx, a.credential) + f.hint
+	}
+	return f
 }
 
 // suggest names the credential that was probably meant, if there is one and the caller may list.
@@ -226,11 +197,15 @@ func (c *client) suggest(ctx context.Context, given string) string {
 }
 
 func (c *client) names(ctx context.Context) ([]string, error) {
-	text, err := c.list(ctx, c.namespace, "", runtime.ContentTypeJSON)
+	list, err := c.typed.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, err
 	}
-	return names(text)
+	var names []string
+	for _, credential := range list.Items {
+		names = append(names, credential.Name)
+	}
+	return names, nil
 }
 
 // complete offers the names of the namespace's credentials to a shell.
@@ -256,11 +231,11 @@ func (c *connection) complete(cmd *cobra.Command, args []string, begun string) (
 // oneName reads the argument NAME, which may also be what `kubectl get -o name` printed.
 func oneName(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return usage("one NAME of a credential is needed, not %d", len(args))
+		return usage("expected one NAME, got %d arguments", len(args))
 	}
 	n := credentialName(args[0])
 	if problems := rest.IsValidPathSegmentName(n); n == "" || len(problems) > 0 {
-		return usage("%s", strings.Join(append([]string{fmt.Sprintf("%q is not the name of a credential", args[0])}, problems...), ": it "))
+		return usage("%s", strings.Join(append([]string{fmt.Sprintf("%q is not a valid credential name", args[0])}, problems...), ": it "))
 	}
 	return nil
 }

@@ -36,6 +36,6 @@ func TestUnderTheNameOfTheCompleterTheProgramCompletes(t *testing.T) {
 	s := newServer(t)
 	s.answers["GET "+collection] = sends(200, credentials())
 	assert.Equal(t, "postgres-orders.app\npostgres-orders.report-reader\n:4\n", s.command(t, "__complete", "wait", "").out)
-	assert.Equal(t, "env\njson\nnetrc\npgpass\nsecret\nuri\n:4\n", s.command(t, "__complete", "mint", "x", "-o", "").out)
+	assert.Equal(t, "dotenv\nenv\njson\nnetrc\npgpass\nsecret\nuri\n:4\n", s.command(t, "__complete", "mint", "x", "-o", "").out)
 	assert.Contains(t, s.command(t, "completion", "bash").out, "complete")
 }

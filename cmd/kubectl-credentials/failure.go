@@ -8,13 +8,16 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utilnet "k8s.io/apimachinery/pkg/util/net"
 
+	"github.com/mintlog/mintlog/cmd/internal/suggest"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
 )
 
 // Exit codes; exitCodes is their documentation.
@@ -78,7 +81,7 @@ func written(err error) error {
 	if err == nil {
 		return nil
 	}
-	return other("", "writing on standard output: %w", err)
+	return other("", "writing to standard output: %w", err)
 }
 
 // A call is what was asked of the server: what an error is explained by.
@@ -88,16 +91,24 @@ type call struct {
 	subresource string // empty: a read
 	conditional bool   // with preconditions
 	dryRun      bool
+
+	clusterFlags string // appended to suggested commands
 }
 
 func (c call) changes() bool { return c.subresource != "" && !c.dryRun }
 
-// history is the command that shows what happened to the credential.
-func (c call) history() string {
-	return fmt.Sprintf("kubectl credentials history %s -n %s", printable.Name(c.credential), printable.Name(c.namespace))
+// kubectl formats a suggested command for the same cluster.
+func (c call) kubectl(words ...string) string {
+	return "kubectl " + suggest.Command(nil, words...) + c.clusterFlags
 }
 
-func (c call) list() string { return "kubectl credentials list -n " + printable.Name(c.namespace) }
+// command formats a suggested plugin command for the same cluster and namespace.
+func (c call) command(words ...string) string {
+	return c.kubectl(slices.Concat([]string{"credentials"}, words, []string{"-n", c.namespace})...)
+}
+
+// history is the command that shows what happened to the credential.
+func (c call) history() string { return c.command("history", c.credential) }
 
 // failed explains what came back instead of an answer.
 func (c call) failed(err error) *failure {
@@ -106,18 +117,20 @@ func (c call) failed(err error) *failure {
 	case apierrors.IsForbidden(err):
 		f.code, f.hint = exitRefused, c.forbidden(err)
 	case apierrors.IsUnauthorized(err):
-		f.hint = "The cluster does not know you: log in again, or choose another --context."
+		f.hint = "Authentication failed: log in again, or choose another --context."
 	case apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse):
 		f.code = exitNotFound
-		f.hint = "This cluster does not serve credentials.credentials.cozystack.io/v1alpha1: see kubectl get apiservices, and choose the right --context."
+		f.hint = "This cluster does not serve credentials.credentials.cozystack.io/v1alpha1. Check: " + c.kubectl("get", "apiservices")
 	case apierrors.IsNotFound(err):
 		f.code = exitNotFound
-		f.hint = "List what there is: " + c.list()
+		f.hint = "List credentials: " + c.command("list")
 	case apierrors.IsBadRequest(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse), isNoAPIServer(err):
-		f.hint = "What answers there is not the API server of this kubeconfig: see kubectl config view --minify, and choose the right --context."
+		f.hint = "The endpoint is not the API server of this kubeconfig. Check: " + c.kubectl("config", "view", "--minify")
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
 		f.code, f.hint = exitConflict, c.conflict()
-	case isLater(err):
+	case errors.Is(err, api.ErrSuperseded):
+		f.code, f.hint = exitConflict, "See "+c.history()
+	case api.IsTransient(err):
 		f.code, f.hint = exitLater, c.later(err)
 	case c.changes() && isUnknown(err):
 		f.hint = c.unknown()
@@ -128,30 +141,32 @@ func (c call) failed(err error) *failure {
 func (c call) forbidden(err error) string {
 	switch {
 	case strings.Contains(err.Error(), "cannot impersonate"):
-		return "You may not act as somebody else here: leave out --as, or ask who administers the cluster for the verb impersonate."
+		return "Impersonation is not allowed: omit --as, or ask a cluster administrator for the impersonate verb."
 	case isNotEnrolled(err):
-		return "If " + printable.Name(c.namespace) + " is the namespace you mean, ask the platform's administrators to enrol it."
+		return "If " + printable.Name(c.namespace) + " is the right namespace, ask a platform administrator to enroll it."
 	case c.subresource != "":
-		return fmt.Sprintf("You need create on credentials/%[1]s in %[2]s, which a tenant's admins have (group %[2]s-admin) and its viewers have not.\n"+
-			"Check: kubectl auth can-i create credentials.credentials.cozystack.io --subresource=%[1]s -n %[2]s", c.subresource, printable.Name(c.namespace))
+		return fmt.Sprintf("You need create on credentials/%s in %s.\nCheck: %s", c.subresource, printable.Name(c.namespace),
+			c.kubectl("auth", "can-i", "create", qualifiedResource, "--subresource="+c.subresource, "-n", c.namespace))
 	default:
-		return fmt.Sprintf("You need get and list on credentials in %[1]s, which everybody in a tenant has (group %[1]s-view and above).\n"+
-			"Check: kubectl auth can-i list credentials.credentials.cozystack.io -n %[1]s", printable.Name(c.namespace))
+		return fmt.Sprintf("You need get and list on credentials in %s.\nCheck: %s", printable.Name(c.namespace),
+			c.kubectl("auth", "can-i", "list", qualifiedResource, "-n", c.namespace))
 	}
 }
 
+const qualifiedResource = v1alpha1.CredentialResource + "." + v1alpha1.GroupName
+
 func (c call) conflict() string {
 	if c.conditional {
-		return "Nothing was done. Look at " + c.history() + " and repeat with --if-id <id of the newest entry> if you still want to."
+		return "Nothing was changed. To proceed, repeat with --if-id set to the newest ID in: " + c.history()
 	}
-	return "Nothing was done. If somebody was faster, look at " + c.history() + " and repeat, with --if-id <id of the newest entry>."
+	return "Nothing was changed. Another change may have come first; see " + c.history()
 }
 
 func (c call) later(err error) string {
 	// Too many requests are turned away at the door, and without a connection nothing was asked.
 	switch {
 	case isUnreachable(err):
-		return "Nothing was asked. See that kubectl reaches the cluster (kubectl get --raw /version), and try again."
+		return "No request was sent. Check the connection: " + c.kubectl("get", "--raw", "/version")
 	case !c.changes() || apierrors.IsTooManyRequests(err):
 		return "Try again in a moment."
 	}
@@ -160,19 +175,12 @@ func (c call) later(err error) string {
 
 // unknown is for an error that does not say whether the password was changed. The command has sent its request once.
 func (c call) unknown() string {
-	return "It was asked once. Unless the server says that nothing was written, the password may have been changed all the same.\n" +
-		"Look at " + c.history() + ": if there is a new entry, nobody has its password. Then, or if there is none, " + c.subresource + " again."
+	return "Unless the server says that nothing was written, the password may have changed. The request was not retried.\n" +
+		"Before you " + c.subresource + " again, check for a new entry, whose password would be lost: " + c.history()
 }
 
 // isNotEnrolled tells the mint server's refusal of a whole namespace from one of RBAC's.
 func isNotEnrolled(err error) bool { return strings.Contains(err.Error(), "not enrolled") }
-
-// isLater reports whether the same request may well succeed in a moment.
-func isLater(err error) bool {
-	return apierrors.IsServiceUnavailable(err) || apierrors.IsTooManyRequests(err) || apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err) ||
-		statusCode(err) == http.StatusServiceUnavailable || statusCode(err) == http.StatusGatewayTimeout || statusCode(err) == http.StatusBadGateway ||
-		utilnet.IsTimeout(err) || isUnreachable(err) || isCutOff(err)
-}
 
 // isUnreachable reports whether no connection came about.
 func isUnreachable(err error) bool {
@@ -187,15 +195,9 @@ func isNoAPIServer(err error) bool {
 	return errors.As(err, &certificate) || errors.As(err, &record) || errors.Is(err, http.ErrSchemeMismatch)
 }
 
-// isUnknown reports whether the request may have taken effect, apart from what isLater says of it.
+// isUnknown reports whether the request may have taken effect, apart from what IsTransient says of it.
 func isUnknown(err error) bool {
-	return errors.Is(err, context.Canceled) || statusCode(err) >= http.StatusInternalServerError
-}
-
-// isCutOff reports whether the connection ended before the answer did.
-func isCutOff(err error) bool {
-	return utilnet.IsConnectionReset(err) || utilnet.IsHTTP2ConnectionLost(err) || utilnet.IsProbableEOF(err) ||
-		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	return errors.Is(err, context.Canceled) || errors.Is(err, api.ErrInvalidResponse) || statusCode(err) >= http.StatusInternalServerError
 }
 
 func statusCode(err error) int {

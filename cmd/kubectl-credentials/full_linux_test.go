@@ -24,7 +24,7 @@ func TestADiskThatIsFullFailsBeforeAnythingIsAskedAndLeavesNoFile(t *testing.T) 
 	file, s := filepath.Join(t.TempDir(), "password"), holding(t, "NotIssued")
 	r := s.command(t, "mint", "postgres-orders.app", "--yes", "--to-file", file)
 	assert.Equal(t, exitOther, r.code)
-	assert.Contains(t, r.err, "making room for the password in "+file)
+	assert.Contains(t, r.err, "reserving space for the password in "+file)
 	assert.Empty(t, s.requests())
 	assert.NoFileExists(t, file)
 }

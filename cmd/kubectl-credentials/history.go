@@ -22,16 +22,15 @@ func newHistory(c *connection) *cobra.Command {
 		Short:   "Show who changed a password, newest first",
 		Long: `Show the last ten changes of a password, newest first, and who made them.
 
-The names come from the cluster's audit log. "root, acting as jane" is root, who
-logged in and acted on behalf of jane. A line that begins with ! is a warning:
-it says what was seen, what it means and what to do.`,
+Usernames come from the cluster's audit log. "root, acting as jane" means that
+root impersonated jane. Lines that begin with ! are findings.`,
 		Example: `  kubectl credentials history postgres-orders.app
   kubectl credentials history postgres-orders.app -o json | jq -r '.status.history[0].id'`,
 		Args:              oneName,
 		ValidArgsFunction: c.complete,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if output != "" && output != "json" {
-				return usage("there is no output format %q: it is json", output)
+			if output != "" && output != "json" && output != "yaml" {
+				return usage("--output must be json or yaml, not %q", output)
 			}
 			client, err := c.open()
 			if err != nil {
@@ -40,23 +39,24 @@ it says what was seen, what it means and what to do.`,
 			return client.history(cmd.Context(), c.terminal, credentialName(args[0]), output)
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "", "Output format: json; for people if absent.")
+	cmd.Flags().StringVarP(&output, "output", "o", "", "Output format: json or yaml. Defaults to a readable summary.")
+	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"json", "yaml"}, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
 func (c *client) history(ctx context.Context, t terminal, credential, output string) error {
-	text, err := c.get(ctx, credential)
-	if err != nil {
-		return err
-	}
 	if output != "" {
-		return printJSON(t.out, text)
+		text, err := c.get(ctx, credential)
+		if err != nil {
+			return err
+		}
+		return printObject(t.out, text, output)
 	}
-	answer, err := decodeCredential(text)
+	answer, err := c.typed.Get(ctx, credential)
 	if err != nil {
-		return err
+		return c.explain(ctx, c.call(credential), err)
 	}
-	_, err = io.WriteString(t.out, describe(answer, t.now(), t.width))
+	_, err = io.WriteString(t.out, describe(*answer, t.now(), t.width))
 	return written(err)
 }
 
@@ -83,9 +83,12 @@ func describe(c v1alpha1.Credential, now time.Time, width int) string {
 	if engine := c.Status.Engine; engine != nil && engine.State != v1alpha1.EngineUnknown && c.Status.Password.Origin != v1alpha1.OriginNotIssued {
 		say("", "%s", inEngine(*engine))
 	} else if waiting := c.Status.Password.Waiting; waiting != "" {
-		say("", "It waits: %s.", printable.Escape(waiting))
+		say("", "Waiting: %s.", printable.Escape(waiting))
 	}
 	warn(say, present)
+	if names := writers(c.Status.Writers); len(names) > 0 {
+		say("", "Written by: %s", strings.Join(names, " or "))
+	}
 	b.WriteString("\n")
 	if len(c.Status.History) == 0 {
 		say("", "Nothing is recorded yet.")
@@ -96,16 +99,25 @@ func describe(c v1alpha1.Credential, now time.Time, width int) string {
 	return b.String()
 }
 
+// writers names the users who may have written the password directly to the account Secret.
+func writers(candidates []v1alpha1.Writer) []string {
+	var names []string
+	for _, w := range candidates {
+		names = append(names, printable.Actor(v1alpha1.Short(w.By), v1alpha1.Short(w.ImpersonatedBy)))
+	}
+	return names
+}
+
 // inEngine says whether the application has the password, where that is known.
 func inEngine(e v1alpha1.EngineStatus) string {
 	words := map[string]string{
-		v1alpha1.EngineApplied: "The application has it",
-		v1alpha1.EnginePending: "The application does not have it yet",
-		v1alpha1.EngineFailed:  "The application did not take it",
+		v1alpha1.EngineApplied: "The engine has applied it",
+		v1alpha1.EnginePending: "The engine has not applied it yet",
+		v1alpha1.EngineFailed:  "The engine failed to apply it",
 	}
 	text := words[e.State]
 	if text == "" {
-		text = "In the application: " + printable.Name(e.State)
+		text = "Engine state: " + printable.Name(e.State)
 	}
 	if e.Message != "" {
 		text += ": " + printable.Escape(e.Message)
@@ -116,13 +128,13 @@ func inEngine(e v1alpha1.EngineStatus) string {
 func origin(o string) string {
 	switch o {
 	case v1alpha1.OriginNotIssued:
-		return "Nobody has a password yet: mint one."
+		return "No password has been issued: mint one."
 	case v1alpha1.OriginMigrated:
-		return "The password is the one from before mintlog."
+		return "The password predates mintlog and was migrated."
 	case v1alpha1.OriginMinted:
-		return "The password was shown once, to whoever asked for it."
+		return "The password was shown once, to the user who minted it."
 	case v1alpha1.OriginRevoked:
-		return "The password was revoked, and nobody knows the new one: mint to let somebody in."
+		return "The password was revoked: mint a new one to restore access."
 	default:
 		return "Origin of the password: " + printable.Name(o) + "."
 	}
@@ -138,20 +150,20 @@ func changes(history []v1alpha1.Operation, now time.Time, width int) string {
 	var b strings.Builder
 	_ = g.print(&b) // a builder takes everything
 	if len(missing) > 0 {
-		b.WriteString(wrapped(fmt.Sprintf("Too wide for this terminal: %s. All of it: -o json, or through a pipe.", strings.Join(missing, ", ")), "", width))
+		b.WriteString(wrapped(fmt.Sprintf("Columns omitted to fit the terminal: %s. Use -o json or a pipe.", strings.Join(missing, ", ")), "", width))
 	}
 	return b.String()
 }
 
 // what says what happened to the password. Whoever did not get an answer does not have it.
 func what(o v1alpha1.Operation) string {
-	words := map[string]string{"Mint": "new password", "Revoke": "revoked", "Create": "account made", "Migrate": "taken over"}
+	words := map[string]string{"Mint": "new password", "Revoke": "revoked", "Create": "account created", "Migrate": "migrated"}
 	text := words[o.Operation]
 	if text == "" {
 		text = printable.Name(o.Operation)
 	}
 	if o.Response == v1alpha1.ResponseUnknown {
-		text += " (answer lost)"
+		text += " (response lost)"
 	}
 	return text
 }
@@ -169,7 +181,7 @@ func who(o v1alpha1.Operation) string {
 		return "<no longer known>"
 	}
 	if o.By == "" {
-		return "<see the warning>"
+		return "<see findings>"
 	}
 	return printable.Actor(v1alpha1.Short(o.By), v1alpha1.Short(o.ImpersonatedBy))
 }
@@ -194,14 +206,14 @@ func warn(say func(indent, format string, args ...any), found []v1alpha1.Finding
 
 // meanings say what a finding means and what to do, by its type.
 var meanings = map[string]string{
-	"Unattributed": "the password was changed, and the audit log does not say by whom. If you do not know of it, treat it as an intrusion: mint again, and tell the platform's administrators.",
-	"Mismatch":     "the audit log has this change under another name than the one that was let in. Nobody is named. Tell the platform's administrators.",
-	"Conflict":     "two requests may have been this change, and only one of them was. Ask those who are named. Tell the platform's administrators.",
-	"Skewed":       "the change and the audit log have different times. Server clocks may be wrong. Tell the platform's administrators.",
-	"Uncommitted":  "the audit log reports a change that is not recorded here. Somebody may hold a password that does not work: mint again if in doubt.",
-	"OutOfBand":    "the present password was not made by mintlog. Somebody wrote it by hand. Mint again to end that.",
-	"Restored":     "the account was put back as from a backup. An old password may work again: mint again if in doubt.",
-	"BrokenLedger": "somebody damaged the record of this account. Mint or revoke to repair it.",
-	"NotServed":    "you cannot mint until the platform's administrators mend that. You can revoke.",
-	"Gap":          "part of the audit log is missing there. That may be why a name is missing. The platform's administrators can fill it in.",
+	"Unattributed": "the audit log does not show who changed the password. If the change is unexpected, mint again and notify a platform administrator.",
+	"Mismatch":     "the audit log names a different user than the mint server saw, so the change is not attributed. Notify a platform administrator.",
+	"Conflict":     "two requests match this change, but only one made it. Check with the users below and notify a platform administrator.",
+	"Skewed":       "the change and its audit event have different times. A server clock may be wrong. Notify a platform administrator.",
+	"Uncommitted":  "the audit log reports a change that the ledger lacks. A client may hold a password that does not work: mint again if in doubt.",
+	"OutOfBand":    "the current password was written directly to the account Secret, bypassing mintlog. Mint again to replace it.",
+	"Restored":     "the account Secret was restored, for example from a backup. An old password may work again: mint again if in doubt.",
+	"BrokenLedger": "the account's ledger is corrupt. Mint or revoke to start a new one.",
+	"NotServed":    "the definition of this application kind is invalid or missing. Until a platform administrator fixes it, you can revoke but not mint.",
+	"Gap":          "part of the audit log is missing for this period, which may explain a missing name. A platform administrator can replay it.",
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	k8sjson "sigs.k8s.io/json"
+	"sigs.k8s.io/yaml"
 
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -22,30 +24,34 @@ const acceptTable = "application/json;as=Table;v=v1;g=meta.k8s.io"
 
 // A listing is one command `list`, as its flags say.
 type listing struct {
-	output   string // empty: a table
-	selector string
-	all      bool // namespaces
+	output    string // empty: a table
+	selector  string
+	all       bool // namespaces
+	noHeaders bool
 }
+
+var listFormats = []string{"json", "yaml", "name", "table", "wide"}
 
 func newList(c *connection) *cobra.Command {
 	var l listing
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls", "get"},
-		Short:   "List the credentials of a namespace, or of all that you may read",
-		Long: `List the logins of your applications: where each password came from, when it
-last changed, and by whom.
+		Short:   "List credentials",
+		Long: `List credentials with the origin of each password, when it last changed and who
+changed it.
 
-With --all-namespaces each namespace that you may see is asked. Those that could
-not be read are named on standard error.`,
+--all-namespaces uses the cluster-wide list if you have that permission.
+Otherwise it lists each namespace you can see, and reports skipped namespaces on
+standard error.`,
 		Example: `  kubectl credentials list
   kubectl credentials list -n tenant-acme -o wide
   kubectl credentials list -A -l apps.cozystack.io/application.kind=Postgres
   kubectl credentials list -o json | jq -r '.items[] | select(.status.findings) | .metadata.name'`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if l.output != "" && l.output != "json" && l.output != "wide" {
-				return usage("there is no output format %q: it is json or wide", l.output)
+			if l.output != "" && !slices.Contains(listFormats, l.output) {
+				return usage("--output must be one of %s, not %q", strings.Join(listFormats, ", "), l.output)
 			}
 			if _, err := labels.Parse(l.selector); err != nil {
 				return usage("--selector: %s", err)
@@ -58,28 +64,30 @@ not be read are named on standard error.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&l.output, "output", "o", "", "Output format: json or wide; a table if absent.")
-	flags.StringVarP(&l.selector, "selector", "l", "", "Labels, as in -l apps.cozystack.io/application.name=orders.")
-	flags.BoolVarP(&l.all, "all-namespaces", "A", false, "All namespaces in which you may list credentials.")
+	flags.StringVarP(&l.output, "output", "o", "", "Output format: json, yaml, name, table (the default) or wide.")
+	flags.StringVarP(&l.selector, "selector", "l", "", "Label selector, such as apps.cozystack.io/application.name=orders.")
+	flags.BoolVarP(&l.all, "all-namespaces", "A", false, "List credentials in all namespaces that you can read.")
+	flags.BoolVar(&l.noHeaders, "no-headers", false, "Omit the table header.")
+	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(listFormats, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
 func noArguments(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage("this command takes no argument, and %q is one", args[0])
+		return usage("this command takes no arguments, got %q", args[0])
 	}
 	return nil
 }
 
 // A page is the body of one namespace's list.
 type page struct {
-	namespace string
+	namespace string // empty for the cluster-wide list
 	body      []byte
 }
 
 func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 	accept := acceptTable
-	if l.output == "json" {
+	if l.output == "json" || l.output == "yaml" || l.output == "name" {
 		accept = runtime.ContentTypeJSON
 	}
 	var pages []page
@@ -93,19 +101,21 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 	switch {
 	case err != nil:
 		return err
-	case l.output != "json":
+	case accept == acceptTable:
 		return l.printTable(t, c.namespace, pages)
+	case l.output == "name":
+		return printNames(t.out, pages)
 	case l.all:
-		return printLists(t.out, pages)
+		return printLists(t.out, pages, l.output)
 	}
-	return printJSON(t.out, pages[0].body)
+	return printObject(t.out, pages[0].body, l.output)
 }
 
 // printTable prints the tables that the server makes of the lists.
 func (l *listing) printTable(t terminal, namespace string, pages []page) error {
 	var g grid
 	for _, p := range pages {
-		if err := l.append(&g, p); err != nil {
+		if err := l.append(t, &g, p); err != nil {
 			return err
 		}
 	}
@@ -119,8 +129,11 @@ func (l *listing) printTable(t terminal, namespace string, pages []page) error {
 	}
 	if l.output != "wide" {
 		if missing := g.fit(t.width, "AGE", "USERNAME", "ENGINE", "ORIGIN", "LAST CHANGE"); len(missing) > 0 {
-			defer t.say("Too wide for this terminal: %s. All of it: -o wide.", strings.Join(missing, ", "))
+			defer t.say("Columns omitted to fit the terminal: %s. Use -o wide.", strings.Join(missing, ", "))
 		}
+	}
+	if l.noHeaders {
+		return written(printable.WriteTable(t.out, g.rows))
 	}
 	return written(g.print(t.out))
 }
@@ -128,10 +141,10 @@ func (l *listing) printTable(t terminal, namespace string, pages []page) error {
 // append adds one namespace's table to the grid. Cells hold user names, which a terminal must not act on; the columns are
 // the server's too. What the server put in angle brackets stays as it is: <pending> is its word for a name that is not
 // there.
-func (l *listing) append(g *grid, p page) error {
+func (l *listing) append(t terminal, g *grid, p page) error {
 	var table metav1.Table
 	if err := k8sjson.UnmarshalCaseSensitivePreserveInts(p.body, &table); err != nil || table.Kind != "Table" {
-		return other("", "the server's answer is not a table")
+		return other("", "the server's response is not a table")
 	}
 	var header []string
 	if l.all {
@@ -143,13 +156,20 @@ func (l *listing) append(g *grid, p page) error {
 		}
 	}
 	if g.header != nil && !slices.Equal(g.header, header) {
-		return other("", "the server's tables of two namespaces have different columns; -o json does without")
+		return other("", "the server returned different columns for two namespaces: use -o json")
 	}
 	g.header = header
 	for _, row := range table.Rows {
+		var c v1alpha1.Credential
+		if len(row.Object.Raw) > 0 && json.Unmarshal(row.Object.Raw, &c) != nil {
+			return other("", "the server's response is not a table of credentials")
+		}
+		if password := c.Status.Password; password.Origin == v1alpha1.OriginRevoked && password.Waiting != "" {
+			t.say("Warning: %s: %s", printable.Name(c.Name), printable.Escape(password.Waiting))
+		}
 		var cells []string
 		if l.all {
-			cells = append(cells, printable.Name(p.namespace))
+			cells = append(cells, printable.Name(cmp.Or(p.namespace, c.Namespace)))
 		}
 		for i, cell := range row.Cells {
 			if i < len(table.ColumnDefinitions) && (l.output == "wide" || table.ColumnDefinitions[i].Priority == 0) {
@@ -176,26 +196,53 @@ func cellText(cell any) string {
 }
 
 // printLists prints the lists of several namespaces as one.
-func printLists(out io.Writer, pages []page) error {
+func printLists(out io.Writer, pages []page, format string) error {
 	items := []json.RawMessage{}
 	for _, p := range pages {
 		var one struct {
 			Items []json.RawMessage `json:"items"`
 		}
 		if err := json.Unmarshal(p.body, &one); err != nil {
-			return other("", "the server's answer is not a list: %w", err)
+			return other("", "the server's response is not a list: %w", err)
 		}
 		items = append(items, one.Items...)
 	}
-	return written(printable.WriteJSON(out, map[string]any{
+	list, err := json.Marshal(map[string]any{
 		"apiVersion": v1alpha1.SchemeGroupVersion.String(), "kind": v1alpha1.CredentialListKind, "metadata": struct{}{}, "items": items,
-	}, "    "))
+	})
+	if err != nil {
+		return other("", "merging the lists: %w", err)
+	}
+	return printObject(out, list, format)
 }
 
-// printJSON prints what the server sent.
-func printJSON(out io.Writer, text []byte) error {
+func printNames(out io.Writer, pages []page) error {
+	for _, p := range pages {
+		all, err := names(p.body)
+		if err != nil {
+			return other("", "%w", err)
+		}
+		for _, name := range all {
+			if _, err := fmt.Fprintf(out, "credential.%s/%s\n", v1alpha1.GroupName, printable.Name(name)); err != nil {
+				return written(err)
+			}
+		}
+	}
+	return nil
+}
+
+// printObject prints the server's JSON as json or yaml.
+func printObject(out io.Writer, text []byte, format string) error {
 	if !json.Valid(text) {
-		return other("", "the server's answer is not JSON")
+		return other("", "the server's response is not JSON")
+	}
+	if format == "yaml" {
+		// The YAML encoder leaves some invisible characters unescaped. In that case print JSON, which is also valid YAML.
+		converted, err := yaml.JSONToYAML(printable.JSON(text))
+		if joined := strings.ReplaceAll(string(converted), "\n", ""); err == nil && printable.Escape(joined) == joined {
+			_, err := out.Write(converted)
+			return written(err)
+		}
 	}
 	return written(printable.WriteJSON(out, json.RawMessage(text), "    "))
 }

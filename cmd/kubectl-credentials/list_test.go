@@ -49,7 +49,7 @@ func TestAllNamespacesAreListedAndThoseThatCannotBeAreToldOnce(t *testing.T) {
 	s := many(t, "/api/v1/namespaces", table())
 	r := s.command(t, "list", "-A")
 	assert.Equal(t, exitOK, r.code, r.err)
-	assert.Equal(t, "Passed over, not enrolled: default.\nPassed over, where you may not list credentials: kube-system.\n", r.err)
+	assert.Equal(t, "Skipped (not enrolled): default.\nSkipped (forbidden): kube-system.\n", r.err)
 	assertSafe(t, r.out)
 	golden(t, "list-all.txt", r.out)
 }
@@ -66,7 +66,7 @@ func TestWhoeverMayNotListNamespacesAtAllIsToldWhatToDo(t *testing.T) {
 	s := newServer(t)
 	s.answers["GET /api/v1/namespaces"] = refuses(apierrors.NewForbidden(v1alpha1.Resource("namespaces"), "", errors.New("no rule")))
 	r := s.command(t, "list", "-A")
-	assert.Equal(t, result{exitRefused, "", "error: you may not list namespaces, so that nobody can say which ones you mean\nName each of yours: kubectl credentials list -n NAMESPACE\n"}, r)
+	assert.Equal(t, result{exitRefused, "", "error: --all-namespaces requires permission to list credentials cluster-wide or to list namespaces\nList one namespace: kubectl credentials list -n NAMESPACE\n"}, r)
 }
 
 func TestANamespaceThatFailsOtherwiseFailsTheList(t *testing.T) {

@@ -55,6 +55,9 @@ func (t terminal) say(format string, args ...any) {
 	_, _ = io.WriteString(t.err, wrapped(fmt.Sprintf(format, args...), "", t.errWidth)) // there is nobody else to tell
 }
 
+// sayHistory suggests the history command, on one line so that it can be pasted.
+func (t terminal) sayHistory(a call) { fmt.Fprintln(t.err, "History:", a.history()) }
+
 // discards reports whether a file is the null device, as which Go opens a standard output that is closed.
 func discards(file *os.File) bool {
 	null, err := os.Stat(os.DevNull)
@@ -117,26 +120,26 @@ func run(ctx context.Context, args []string, t terminal) int {
 // could not be written.
 func ofCobra(err error) *failure {
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
-		return other("", "writing on standard output: %w", err)
+		return other("", "writing to standard output: %w", err)
 	}
 	return usage("%s", err)
 }
 
-const rootHelp = `Get a new password for a login of your application, and see who changed it.
+const rootHelp = `Issue, rotate and revoke database passwords, and see who changed them.
 
-A password is shown once, to whoever asked for it. Lost it? Make a new one.
-Who asked is read from the cluster's audit log.`
+A password is shown once and cannot be retrieved later. Each change is
+attributed to the user recorded in the cluster's audit log.`
 
 // exitCodes stands in the help of the command options.
-const exitCodes = `Exit codes of all commands:
-  0  done
+const exitCodes = `Exit codes:
+  0  success
   1  any other error
-  2  the command line is wrong, or there is a question and no terminal
-  3  refused (403)
-  4  no such credential (404), or the cluster does not serve them
-  5  somebody changed the password, or it is not the one that you named. Nothing was done
-  6  try again later (429, 503, timeouts, no connection)
-  7  wait: the time is up`
+  2  invalid command line, or confirmation required without a terminal
+  3  forbidden (403)
+  4  credential not found (404), or the API is not installed
+  5  conflict: a precondition failed, or another change came first
+  6  temporary failure (429, 503, request timeout, no connection)
+  7  wait or switch timed out`
 
 func newRoot(t terminal) *cobra.Command {
 	flags := genericclioptions.NewConfigFlags(true)
@@ -144,7 +147,7 @@ func newRoot(t terminal) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "kubectl-credentials",
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl credentials"},
-		Short:         "Passwords of your applications: list, mint, revoke, and who did it",
+		Short:         "Issue, rotate and revoke passwords, and see who changed them",
 		Long:          rootHelp,
 		Args:          cobra.ArbitraryArgs,
 		SilenceErrors: true, SilenceUsage: true,
@@ -160,9 +163,9 @@ func newRoot(t terminal) *cobra.Command {
   kubectl credentials history postgres-orders.app`,
 	}
 	flags.AddFlags(root.PersistentFlags())
-	c := &connection{flags: flags, terminal: t}
-	root.PersistentFlags().IntVarP(&c.level, "v", "v", 0, "At 6 and above, tell of each request on standard error; no level tells what is in one.")
-	root.AddCommand(newList(c), newMint(c), newRevoke(c), newHistory(c), newWait(c), newUI(c), newOptions(t), newVersion(t))
+	c := &connection{flags: flags, flagSet: root.PersistentFlags(), terminal: t}
+	root.PersistentFlags().IntVarP(&c.level, "v", "v", 0, "Log level. At 6 and above, requests are logged to standard error, without headers or bodies.")
+	root.AddCommand(newList(c), newMint(c), newRevoke(c), newSwitch(c), newHistory(c), newWait(c), newUI(c), newOptions(t), newVersion(t))
 	root.SetUsageTemplate(usageTemplate)
 	root.SetOut(t.out) // the completion command keeps what it writes to
 	printable.Strict(root, func(given string) error { return unknownCommand(root, given) })
@@ -182,27 +185,27 @@ Available Commands:{{range .Commands}}{{if .IsAvailableCommand}}
 Flags:
 {{. | trimTrailingWhitespaces}}{{end}}
 
-More flags (-n, --context, --as) and exit codes: kubectl credentials options
+Global flags (-n, --context, --as) and exit codes: kubectl credentials options
 `
 
 func newOptions(t terminal) *cobra.Command {
 	return &cobra.Command{
 		Use:     "options",
-		Short:   "Show the flags that all commands have, and the exit codes",
-		Long:    "Show the flags that all commands have, which are kubectl's, and the exit codes.",
+		Short:   "Show global flags and exit codes",
+		Long:    "Show the global flags, which match kubectl's, and the exit codes.",
 		Example: "  kubectl credentials options",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintf(t.out, "Flags of all commands:\n%s\n%s\n", c.InheritedFlags().FlagUsagesWrapped(80), exitCodes)
+			_, err := fmt.Fprintf(t.out, "Global flags:\n%s\n%s\n", c.InheritedFlags().FlagUsagesWrapped(80), exitCodes)
 			return written(err)
 		},
 	}
 }
 
 func unknownCommand(root *cobra.Command, given string) error {
-	f := usage("there is no command %q", given)
+	f := usage("unknown command %q", given)
 	if near := root.SuggestionsFor(given); len(near) > 0 {
-		f.hint = fmt.Sprintf("Did you mean %s? All of them: kubectl credentials --help", near[0])
+		f.hint = fmt.Sprintf("Did you mean %s? See kubectl credentials --help", near[0])
 	}
 	return f
 }
@@ -211,7 +214,7 @@ func newVersion(t terminal) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version of this plugin",
-		Long:    "Print the version of this plugin, and what it was built with.",
+		Long:    "Print the plugin version, Go version and platform.",
 		Example: "  kubectl credentials version",
 		Args:    noArguments,
 		RunE: func(*cobra.Command, []string) error {

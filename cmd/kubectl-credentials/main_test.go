@@ -226,6 +226,8 @@ func TestPreconditionsAreSentAsGivenAndOnlyThen(t *testing.T) {
 	}
 	f(`{}`)
 	f(`{"preconditions":{"id":"abc"}}`, "--if-id", "abc")
+	f(`{"preconditions":{"revision":0}}`, "--if-revision", "0")
+	f(`{"preconditions":{"id":"abc","revision":4}}`, "--if-id=abc", "--if-revision=4")
 }
 
 func TestADryRunPrintsNothingOnStandardOutputAndSaysThatNothingWasChanged(t *testing.T) {
@@ -240,8 +242,8 @@ func TestADryRunPrintsNothingOnStandardOutputAndSaysThatNothingWasChanged(t *tes
 		require.Len(t, s.requests(), 1)
 		assert.Equal(t, "All", s.requests()[0].query.Get("dryRun"))
 	}
-	f("mint", "Dry run: for user app of postgres-orders.app in tenant-acme a new password would be made and shown. Nothing was changed.\n")
-	f("revoke", "Dry run: for user app of postgres-orders.app in tenant-acme the password would be replaced by one that nobody knows. Nothing was changed.\n")
+	f("mint", "Dry run: for user app of postgres-orders.app in tenant-acme, a new password would be generated. Nothing was changed.\n")
+	f("revoke", "Dry run: for user app of postgres-orders.app in tenant-acme, the password would be revoked. Nothing was changed.\n")
 }
 
 func TestAMintAnsweredWithoutAPasswordIsAnError(t *testing.T) {
@@ -318,7 +320,7 @@ func TestAnAnswerThatDoesNotComeIsAnUnknownOutcome(t *testing.T) {
 		assert.Equal(t, code, r.code)
 		assert.Empty(t, r.out)
 		assert.NotContains(t, r.err, "Zq8w")
-		assert.Contains(t, r.err, "may have been changed all the same")
+		assert.Contains(t, r.err, "may have changed")
 		assert.Len(t, s.requests(), 1)
 	}
 	f(exitLater, func(w http.ResponseWriter, _ *http.Request) {
@@ -348,23 +350,23 @@ func TestExitCodesTellScriptsWhatHappened(t *testing.T) {
 	}
 	forbidden := refuses(apierrors.NewForbidden(resource, name, errors.New("no rule allows it")))
 	f(exitRefused, "--subresource=mint -n tenant-acme", forbidden, "mint", name, "--yes")
-	f(exitRefused, "group tenant-acme-admin", forbidden, "revoke", name, "--yes")
-	f(exitRefused, "group tenant-acme-view and above", forbidden, "list")
+	f(exitRefused, "create on credentials/revoke", forbidden, "revoke", name, "--yes")
+	f(exitRefused, "get and list on credentials", forbidden, "list")
 	f(exitRefused, "enrol", refuses(apierrors.NewForbidden(resource, name, errors.New("namespace tenant-acme is not enrolled"))), "mint", name, "--yes")
-	f(exitRefused, "leave out --as", refuses(apierrors.NewForbidden(resource, name, errors.New(`User "jane" cannot impersonate resource "users"`))), "list")
+	f(exitRefused, "omit --as", refuses(apierrors.NewForbidden(resource, name, errors.New(`User "jane" cannot impersonate resource "users"`))), "list")
 	f(exitNotFound, "kubectl credentials list -n tenant-acme", refuses(apierrors.NewNotFound(resource, name)), "history", name)
-	f(exitConflict, "If somebody was faster", refuses(apierrors.NewConflict(resource, name, errors.New("another mint came first"))), "mint", name, "--yes")
+	f(exitConflict, "may have come first", refuses(apierrors.NewConflict(resource, name, errors.New("another mint came first"))), "mint", name, "--yes")
 	f(exitConflict, "repeat with --if-id", refuses(apierrors.NewConflict(resource, name, errors.New("precondition id"))), "mint", name, "--if-id=x")
-	f(exitLater, "may have been changed all the same", refuses(apierrors.NewServiceUnavailable("no")), "mint", name, "--yes")
+	f(exitLater, "may have changed", refuses(apierrors.NewServiceUnavailable("no")), "mint", name, "--yes")
 	f(exitLater, "Try again in a moment", refuses(apierrors.NewServiceUnavailable("no")), "mint", name, "--dry-run=server")
 	f(exitLater, "Try again in a moment", refuses(apierrors.NewTooManyRequestsError("busy")), "mint", name, "--yes")
-	f(exitLater, "may have been changed all the same", refuses(apierrors.NewTimeoutError("slow", 1)), "revoke", name, "--yes")
+	f(exitLater, "may have changed", refuses(apierrors.NewTimeoutError("slow", 1)), "revoke", name, "--yes")
 	f(exitLater, "Try again in a moment", refuses(apierrors.NewServiceUnavailable("no")), "history", name)
-	f(exitLater, "may have been changed all the same", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "bad gateway", http.StatusBadGateway) }, "mint", name, "--yes")
+	f(exitLater, "may have changed", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "bad gateway", http.StatusBadGateway) }, "mint", name, "--yes")
 	f(exitLater, "", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "service unavailable", http.StatusServiceUnavailable)
 	}, "list")
-	f(exitOther, "may have been changed all the same", refuses(internal), "mint", name, "--yes")
+	f(exitOther, "may have changed", refuses(internal), "mint", name, "--yes")
 	f(exitOther, "broken", refuses(internal), "list")
 	f(exitOther, "log in again", refuses(apierrors.NewUnauthorized("who are you")), "list")
 	f(exitOther, "not a table", sends(200, `{"kind":"CredentialList"}`), "list")
@@ -383,7 +385,7 @@ func TestWhereNoConnectionCameAboutNothingWasAsked(t *testing.T) {
 		err := &url.Error{Op: "Post", URL: "https://elsewhere", Err: &net.OpError{Op: "dial", Net: "tcp", Err: reason}}
 		f := call{namespace: "tenant-acme", credential: "postgres-orders.app", subresource: "mint"}.failed(err)
 		assert.Equal(t, exitLater, f.code, reason)
-		assert.Contains(t, f.hint, "Nothing was asked", reason)
+		assert.Contains(t, f.hint, "No request was sent", reason)
 	}
 }
 
@@ -394,7 +396,7 @@ func TestWithoutAKubeconfigTheErrorSaysSo(t *testing.T) {
 		var out, errOut bytes.Buffer
 		code := run(t.Context(), args, terminal{in: strings.NewReader(""), out: &out, err: &errOut, now: time.Now})
 		assert.Equal(t, exitOther, code, args)
-		assert.Equal(t, "error: no kubeconfig names a cluster\nGive --kubeconfig, or set KUBECONFIG.\n", errOut.String(), args)
+		assert.Equal(t, "error: no cluster is configured\nSet --kubeconfig or KUBECONFIG.\n", errOut.String(), args)
 	}
 }
 
@@ -443,25 +445,26 @@ func TestAWrongCommandLineIsAUsageErrorAndAsksTheServerNothing(t *testing.T) {
 		assert.Empty(t, r.out)
 		assert.Contains(t, r.err, want)
 	}
-	f(`there is no command "mnt"`, "mnt", "x")
-	f(`there is no command "mnt"`, "help", "mnt")
-	f(`there is no command "mint x"`, "help", "mint", "x")
+	f(`unknown command "mnt"`, "mnt", "x")
+	f(`unknown command "mnt"`, "help", "mnt")
+	f(`unknown command "mint x"`, "help", "mint", "x")
 	f("Did you mean mint?", "mnt", "x")
 	f("one NAME", "mint")
-	f("is not the name of a credential: it may not contain '/'", "mint", "a/b")
-	f("is not the name of a namespace: it may not contain '/'", "list", "-n", "a/b")
+	f("is not a valid credential name: it may not contain '/'", "mint", "a/b")
+	f("is not a valid namespace name: it may not contain '/'", "list", "-n", "a/b")
 	f("--request-timeout", "list", "--request-timeout=soon")
 	f("one NAME", "history", "a", "b")
-	f("not the name of a credential", "mint", "a/b")
-	f("not the name of a credential", "mint", "")
+	f("not a valid credential name", "mint", "a/b")
+	f("not a valid credential name", "mint", "")
 	f("takes no argument", "version", "x")
 	f("takes no argument", "list", "a")
 	f("unknown flag", "mint", "x", "--force")
-	f("--if-id is empty", "mint", "x", "--if-id=")
-	f("it is server or none", "mint", "x", "--dry-run=client")
-	f("no output format", "list", "-o", "jsonpath={.items}")
-	f("no output format", "history", "x", "-o", "name")
-	f("give --yes", "revoke", "x")
+	f("must not be negative", "mint", "x", "--if-revision=-1")
+	f("--if-id must not be empty", "mint", "x", "--if-id=")
+	f("must be server or none", "mint", "x", "--dry-run=client")
+	f("--output must be", "list", "-o", "jsonpath={.items}")
+	f("--output must be", "history", "x", "-o", "name")
+	f("pass --yes", "revoke", "x")
 	assert.Empty(t, s.requests())
 }
 
@@ -542,7 +545,7 @@ func TestAnUnknownNameIsAnsweredWithTheNearestOne(t *testing.T) {
 		for _, command := range []string{"mint", "history"} {
 			r := s.command(t, command, given)
 			assert.Equal(t, exitNotFound, r.code)
-			assert.Contains(t, r.err, "\n"+want+"List what there is: kubectl credentials list -n tenant-acme\n")
+			assert.Contains(t, r.err, "\n"+want+"List credentials: kubectl credentials list -n tenant-acme\n")
 		}
 	}
 	f("postgres-order.app", "Did you mean postgres-orders.app? ")

@@ -64,7 +64,7 @@ func TestAScriptThatWouldLockClientsOutIsRefusedUnlessItsFlagsSayWhatItReplaces(
 		r := s.command(t, "mint", "postgres-orders.app")
 		assert.Equal(t, exitUsage, r.code)
 		assert.Empty(t, r.out)
-		assert.Contains(t, r.err, "give --yes")
+		assert.Contains(t, r.err, "pass --yes")
 		assert.Contains(t, r.err, "locked out")
 		assert.Contains(t, r.err, origin)
 		assert.Empty(t, s.mints())
@@ -100,7 +100,7 @@ func TestOnATerminalTheQuestionSaysWhatBreaksAndTheAnswerHoldsForWhatWasShown(t 
 		t.Helper()
 		s := holding(t, "Minted")
 		r := s.onTerminal(t, terminal{in: strings.NewReader(answer), interactive: true}, "mint", "postgres-orders.app")
-		assert.Contains(t, r.err, "Its present password (Minted, 0s ago) may be in use. Clients that use it are locked out once the engine has applied a new one.\n"+
+		assert.Contains(t, r.err, "The current password (Minted, 0s ago) may be in use. Clients that use it are locked out once the engine has applied a new one.\n"+
 			"Mint a new password for postgres-orders.app in tenant-acme? [y/N] ")
 		if confirmed {
 			assert.Equal(t, made+"\n", r.out)
@@ -118,7 +118,7 @@ func TestOnATerminalTheQuestionSaysWhatBreaksAndTheAnswerHoldsForWhatWasShown(t 
 }
 
 func TestAMintSaysOfThePasswordBeforeWhatIsTrue(t *testing.T) {
-	const none, one = "It works as soon as", "The old one stops working"
+	const none, one = "It works once", "The old one stops working"
 	f := func(origin, says, not string, arguments ...string) {
 		t.Helper()
 		s := holding(t, origin)
@@ -132,24 +132,16 @@ func TestAMintSaysOfThePasswordBeforeWhatIsTrue(t *testing.T) {
 	}
 	f("NotIssued", none, one)
 	f("NotIssued", none, one, "--if-origin=NotIssued")
-	f("", none, one) // no account Secret yet
-	f("", none, one, "--if-origin=NotIssued")
+	f("", one, none, "--if-revision=0") // no account Secret
 	f("Revoked", one, none)
 	f("Minted", one, none, "--if-origin=Minted")
 	f("NotIssued", one, none, "--yes") // nothing was read
 }
 
-// seeded is a server on which an account is seeded between the first read and the first mint.
+// seeded is a server on which an account is seeded after the first read.
 func seeded(t *testing.T, then string) *server {
 	s := holding(t, then)
-	present, mint := s.answers["GET "+app], s.answers["POST "+app+"/mint"]
-	s.answers["GET "+app] = refuses(apierrors.NewNotFound(v1alpha1.Resource("credentials"), "postgres-orders.app"))
-	s.answers["POST "+app+"/mint"] = func(w http.ResponseWriter, r *http.Request) {
-		s.mu.Lock()
-		s.answers["GET "+app], s.answers["POST "+app+"/mint"] = present, mint
-		s.mu.Unlock()
-		refuses(apierrors.NewConflict(v1alpha1.Resource("credentials"), "postgres-orders.app", errors.New("revision")))(w, r)
-	}
+	s.answers["GET "+app] = inTurn(refuses(apierrors.NewNotFound(v1alpha1.Resource("credentials"), "postgres-orders.app")), s.answers["GET "+app])
 	return s
 }
 
@@ -158,18 +150,15 @@ func TestAFirstMintOutlastsTheSeedingOfTheAccountAndNothingElse(t *testing.T) {
 		s := seeded(t, "NotIssued")
 		r := s.command(t, append([]string{"mint", "postgres-orders.app"}, more...)...)
 		assert.Equal(t, exitOK, r.code, r.err)
-		require.Len(t, s.mints(), 2)
-		assert.Contains(t, s.mints()[0].body, `{"preconditions":{"revision":0}}`)
-		assert.Contains(t, s.mints()[1].body, `"id":"id-6"`)
+		require.Len(t, s.mints(), 1)
+		assert.Contains(t, s.mints()[0].body, `"id":"id-6"`)
 
 		s = seeded(t, "Minted")
 		r = s.command(t, append([]string{"mint", "postgres-orders.app"}, more...)...)
 		assert.NotEqual(t, exitOK, r.code)
 		assert.Empty(t, r.out)
 		assert.Contains(t, r.err, "Minted")
-		require.GreaterOrEqual(t, len(s.mints()), 1)
-		assert.Contains(t, s.mints()[0].body, `{"preconditions":{"revision":0}}`)
-		assert.Len(t, s.mints(), 1)
+		assert.Empty(t, s.mints())
 	}
 }
 
@@ -180,7 +169,7 @@ func TestAConflictIsNotRepeatedForeverNorWhereSomebodySaidWhatToReplace(t *testi
 		s.answers["POST "+app+"/mint"] = refuses(apierrors.NewConflict(v1alpha1.Resource("credentials"), "postgres-orders.app", errors.New("id")))
 		r := s.command(t, append([]string{"mint", "postgres-orders.app"}, args...)...)
 		assert.Equal(t, exitConflict, r.code)
-		assert.Contains(t, r.err, "Nothing was done")
+		assert.Contains(t, r.err, "Nothing was changed")
 		assert.Len(t, s.mints(), want)
 	}
 	f(firstMints)
@@ -226,29 +215,35 @@ func TestFlagsOfAMintThatCannotStandTogetherAreToldBeforeAnythingIsAsked(t *test
 		assert.Empty(t, r.out)
 		assert.Contains(t, r.err, want)
 	}
-	f("no output format", "-o", "yaml")
+	f("--output must be", "-o", "yaml")
 	f("./-", "--to-file=-")
-	f("needs --host", "-o", "uri")
-	f("needs --host", "-o", "netrc")
+	f("requires --host", "-o", "uri")
+	f("requires --host", "-o", "netrc")
 	f("only", "--host", "h")
 	f("only", "-o", "json", "--database", "d")
 	f("only", "-o", "netrc", "--host", "h", "--port", "1")
-	f("not a host", "-o", "uri", "--host", "a@b")
-	f("not a host", "-o", "netrc", "--host", "a login b")
-	f("not the scheme", "-o", "uri", "--host", "h", "--scheme", "a/b")
+	f("must be HOST", "-o", "uri", "--host", "a@b")
+	f("must be HOST", "-o", "netrc", "--host", "a login b")
+	f("URI scheme", "-o", "uri", "--host", "h", "--scheme", "a/b")
 	f("variable", "-o", "env", "--env-prefix", "1X")
 	f("variable", "-o", "env", "--env-prefix", "X;rm ")
-	f("cannot be written down", "-o", "pgpass", "--database", "a:b")
+	f("control characters", "-o", "pgpass", "--database", "a\nb")
+	f("no quoting", "-o", "dotenv", "--database", "a b")
+	f("different ports", "-o", "uri", "--host", "h:1", "--port", "2")
+	f("must not include a port", "-o", "netrc", "--host", "h:1")
+	for _, host := range []string{"db:", ":5432", "db:pg", "db:0", "db:65536", "a:b:c", "[::1", "postgres://db", "fe80::1%a b"} {
+		f("must be HOST", "-o", "uri", "--host", host)
+	}
 	f("invalid argument", "-o", "uri", "--host", "h", "--port", "65536")
-	f("--to-file is empty", "--to-file=")
+	f("--to-file must not be empty", "--to-file=")
 	f("--if-origin", "--if-origin=Issued")
 	f("--if-origin", "--if-origin=")
-	f("--to-kms is empty", "--to-kms=")
-	f("no ADDRESS/PATH", "--to-kms=kms.kms:9999")
-	f("no ADDRESS/PATH", "--to-kms=ftp://kms.kms/tenant-acme")
-	f("nowhere else", "--to-kms=kms.kms/tenant-acme", "--to-file=password")
-	f("to --to-kms only", "--kms-credentials="+t.TempDir())
-	f("none of tls.crt", "--to-kms=kms.kms/tenant-acme", "--kms-credentials="+t.TempDir())
+	f("--to-kms", "--to-kms=")
+	f("--to-kms", "--to-kms=kms.kms:9999")
+	f("--to-kms", "--to-kms=ftp://kms.kms/tenant-acme")
+	f("--to-kms", "--to-kms=kms.kms/tenant-acme", "--to-file=password")
+	f("--kms-credentials", "--kms-credentials="+t.TempDir())
+	f("tls.crt", "--to-kms=kms.kms/tenant-acme", "--kms-credentials="+t.TempDir())
 	assert.Empty(t, s.requests())
 }
 
@@ -283,9 +278,9 @@ func TestAFileThatCannotBeMadeFailsBeforeAnythingIsAskedAndStaysAsItIs(t *testin
 		assert.Contains(t, r.err, want)
 		assert.Empty(t, s.requests())
 	}
-	f("is there already", target)
-	f("is there already", link)
-	f("is there already", folder)
+	f("already exists", target)
+	f("already exists", link)
+	f("already exists", folder)
 	f("no such file or directory", filepath.Join(folder, "no", "file"))
 	text, err := os.ReadFile(target)
 	require.NoError(t, err)

@@ -31,7 +31,7 @@ func (c *client) namespaces(ctx context.Context) ([]string, error) {
 	var refused error
 	for _, path := range namespacePaths {
 		request := c.rest.Get().AbsPath(path).SetHeader("Accept", runtime.ContentTypeJSON).MaxRetries(readRetries)
-		body, err := c.answer(ctx, request, call{})
+		body, err := c.answer(ctx, request, c.call(""))
 		if apierrors.IsForbidden(err) || refused != nil && apierrors.IsNotFound(err) {
 			refused = errors.Join(refused, err)
 			continue
@@ -47,14 +47,23 @@ func (c *client) namespaces(ctx context.Context) ([]string, error) {
 		return all, nil
 	}
 	return nil, &failure{
-		err: errors.New("you may not list namespaces, so that nobody can say which ones you mean"), code: exitRefused,
-		hint: "Name each of yours: kubectl credentials list -n NAMESPACE",
+		err: errors.New("--all-namespaces requires permission to list credentials cluster-wide or to list namespaces"), code: exitRefused,
+		hint: "List one namespace: " + c.call("").kubectl("credentials", "list", "-n", "NAMESPACE"),
 	}
 }
 
-// listAll lists every namespace that the caller may see. Those in which it may not list credentials, and those that are
-// not enrolled, are passed over and told of.
+// listAll prefers the cluster-wide list. Servers before 0.3.0 reject it as a bad request.
 func (c *client) listAll(ctx context.Context, t terminal, selector, accept string) ([]page, error) {
+	body, err := c.list(ctx, metav1.NamespaceAll, selector, accept)
+	if apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) || apierrors.IsNotFound(err) {
+		return c.listEach(ctx, t, selector, accept)
+	}
+	return []page{{body: body}}, err
+}
+
+// listEach lists every namespace that the caller may see. Those in which it may not list credentials, and those that are
+// not enrolled, are passed over and told of.
+func (c *client) listEach(ctx context.Context, t terminal, selector, accept string) ([]page, error) {
 	namespaces, err := c.namespaces(ctx)
 	if err != nil {
 		return nil, err
@@ -91,7 +100,7 @@ func (c *client) listAll(ctx context.Context, t terminal, selector, accept strin
 		}
 	}
 	tellSkipped(t, "not enrolled", strangers)
-	tellSkipped(t, "where you may not list credentials", forbidden)
+	tellSkipped(t, "forbidden", forbidden)
 	return slices.DeleteFunc(pages, func(p page) bool { return p.body == nil }), nil
 }
 
@@ -103,7 +112,7 @@ func tellSkipped(t terminal, why string, skipped []string) {
 	if hidden := len(skipped) - namedSkipped; hidden > 0 {
 		skipped, more = skipped[:namedSkipped], fmt.Sprintf(" and %d more", hidden)
 	}
-	fmt.Fprintf(t.err, "Passed over, %s: %s%s.\n", why, printable.Escape(strings.Join(skipped, ", ")), more)
+	fmt.Fprintf(t.err, "Skipped (%s): %s%s.\n", why, printable.Escape(strings.Join(skipped, ", ")), more)
 }
 
 // names are the names of a list's objects.

@@ -77,7 +77,7 @@ func TestOnARealTerminalAPasswordIsShownBetweenTwoKeysOnTheAlternateScreen(t *te
 	code := p.sitting(t, s, map[string]string{"TERM": "xterm"}, "mint", "postgres-orders.app")
 	p.awaits(t, "[y/N] ")
 	p.press(t, "y\n")
-	p.awaits(t, "Press any key to make it")
+	p.awaits(t, "Press any key to generate it")
 	wait.True(t, func() bool { return isRaw(t, p.terminal) })
 	assert.Empty(t, s.mints(), "a key is awaited before anything is changed")
 	p.press(t, "q")
@@ -86,7 +86,7 @@ func TestOnARealTerminalAPasswordIsShownBetweenTwoKeysOnTheAlternateScreen(t *te
 	assert.Contains(t, p.shown.String(), enterAlternate+made+"\r\n")
 	p.press(t, "\x1b[A") // an arrow is one key
 	assert.Equal(t, exitOK, <-code)
-	p.awaits(t, "Who changed it")
+	p.awaits(t, "History:")
 	_, after, left := strings.Cut(p.shown.String(), leaveAlternate)
 	assert.True(t, left)
 	assert.NotContains(t, after, made)
@@ -98,7 +98,7 @@ func TestOnARealTerminalAPasswordIsShownBetweenTwoKeysOnTheAlternateScreen(t *te
 func TestOnARealTerminalCtrlCBeforeTheKeyChangesNothing(t *testing.T) {
 	p, s := openPTY(t, 80), holding(t, "NotIssued")
 	code := p.sitting(t, s, map[string]string{"TERM": "xterm"}, "mint", "postgres-orders.app")
-	p.awaits(t, "Press any key to make it")
+	p.awaits(t, "Press any key to generate it")
 	wait.True(t, func() bool { return isRaw(t, p.terminal) })
 	p.press(t, "\x03")
 	assert.Equal(t, exitOther, <-code)

@@ -29,9 +29,9 @@ type screen struct {
 // ready waits until somebody wants to see a password here.
 func (s *screen) ready(ctx context.Context) error {
 	if s.clearable {
-		fmt.Fprintln(s.err, "The password will be shown here until you press a key, and then be cleared.\nPress any key to make it, Ctrl-C not to.")
+		fmt.Fprintln(s.err, "The password will be shown here until you press a key, and then be cleared.\nPress any key to generate it, or Ctrl+C to cancel.")
 	} else {
-		fmt.Fprintln(s.err, "The password will be shown here, and this terminal cannot clear it.\nPress any key to make it, Ctrl-C not to.")
+		fmt.Fprintln(s.err, "The password will be shown here, and this terminal cannot clear it.\nPress any key to generate it, or Ctrl+C to cancel.")
 	}
 	return s.key(ctx)
 }

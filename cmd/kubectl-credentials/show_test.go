@@ -96,12 +96,12 @@ func TestAHistorySaysWhetherTheApplicationHasThePasswordWhereThatIsKnown(t *test
 		c.Status.Password.Origin = v1alpha1.OriginMinted
 		c.Status.Password.Waiting = message
 		c.Status.Engine = &v1alpha1.EngineStatus{State: state, Message: message}
-		assert.Contains(t, describe(c, time.Now(), 0), "whoever asked for it.\n"+want+"\nNothing is recorded")
+		assert.Contains(t, describe(c, time.Now(), 0), "who minted it.\n"+want+"\nNothing is recorded")
 	}
-	f("The application has it.\n", "Applied", "")
-	f("The application does not have it yet: it is suspended\\x1b.\n", "Pending", "it is suspended\x1b")
-	f("The application did not take it: see there.\n", "Failed", "see there")
-	f("It waits: the HelmRelease is suspended\\x1b.\n", "Unknown", "the HelmRelease is suspended\x1b")
+	f("The engine has applied it.\n", "Applied", "")
+	f("The engine has not applied it yet: it is suspended\\x1b.\n", "Pending", "it is suspended\x1b")
+	f("The engine failed to apply it: see there.\n", "Failed", "see there")
+	f("Waiting: the HelmRelease is suspended\\x1b.\n", "Unknown", "the HelmRelease is suspended\x1b")
 	f("", "Unknown", "")
 }
 
@@ -124,7 +124,7 @@ func TestTheListIsTheServersTableMadeSafe(t *testing.T) {
 	assertSafe(t, r.out)
 	golden(t, "list.txt", r.out)
 	assert.Equal(t, "application/json;as=Table;v=v1;g=meta.k8s.io", s.requests()[0].header.Get("Accept"))
-	assert.Equal(t, "None", s.requests()[0].query.Get("includeObject"))
+	assert.Equal(t, "Object", s.requests()[0].query.Get("includeObject"))
 
 	wide := s.command(t, "list", "-o", "wide")
 	assertSafe(t, wide.out)

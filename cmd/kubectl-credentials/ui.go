@@ -19,19 +19,18 @@ func newUI(c *connection) *cobra.Command {
 	var quiet bool
 	cmd := &cobra.Command{
 		Use:   "ui",
-		Short: "Open a page in the browser: list, history, new password, revoke",
-		Long: `Open a page in the browser, in which you list credentials, see who changed them,
-make new passwords and revoke them.
+		Short: "Open the web UI in a browser",
+		Long: `Open the web UI, where you can list, mint and revoke credentials and see their
+history.
 
-The page does what you may do, in your name, until you press Ctrl+C. Keep its
-address to yourself.`,
+The UI acts with your identity until you press Ctrl+C. Keep its URL private.`,
 		Example: `  kubectl credentials ui
   kubectl credentials ui -n tenant-acme
   kubectl credentials ui --no-browser`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.serve(cmd.Context(), !quiet) },
 	}
-	cmd.Flags().BoolVar(&quiet, "no-browser", false, "Print the address, and open no browser.")
+	cmd.Flags().BoolVar(&quiet, "no-browser", false, "Print the URL without opening a browser.")
 	return cmd
 }
 
@@ -51,7 +50,7 @@ func (c *connection) serve(ctx context.Context, browse bool) error {
 	}
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
-		return other("", "serving the page: %w", err)
+		return other("", "serving the web UI: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = listener.Close() })()
 	page := ui.NewLocal(server, identity)
@@ -60,11 +59,11 @@ func (c *connection) serve(ctx context.Context, browse bool) error {
 		return written(err)
 	}
 	if browse && openBrowser(ctx, address) != nil {
-		c.terminal.say("No browser could be opened. Open the address yourself.")
+		c.terminal.say("Could not start a browser. Open the URL manually.")
 	}
-	c.terminal.say("The page works until you press Ctrl+C. Keep its address to yourself.")
+	c.terminal.say("Serving the web UI until you press Ctrl+C. Keep its URL private.")
 	if err := page.Serve(listener); !errors.Is(err, net.ErrClosed) {
-		return other("", "serving the page: %w", err)
+		return other("", "serving the web UI: %w", err)
 	}
 	return nil
 }

@@ -59,10 +59,10 @@ func TestAWaitForAnAttributionTellsWhyItWasInVain(t *testing.T) {
 		assert.Contains(t, r.err, want)
 	}
 	f(exitTime, "event for revision 7 has not arrived\nSee kubectl credentials history", sends(200, newest("Pending", "", "")))
-	f(exitTime, "came for revision 7 in good time", sends(200, newest("Unattributed", "", "")))
+	f(exitTime, "revision 7 is overdue", sends(200, newest("Unattributed", "", "")))
 	f(exitTime, "does not have the operation", sends(200, newest("AuditLog", "jane", "")), "--id=id-8")
-	f(exitOther, "nobody will be named", sends(200, newest("Expired", "", "")))
-	f(exitNotFound, "List what there is", refuses(apierrors.NewNotFound(v1alpha1.Resource("credentials"), "postgres-orders.app")))
+	f(exitOther, "can no longer be attributed", sends(200, newest("Expired", "", "")))
+	f(exitNotFound, "List credentials", refuses(apierrors.NewNotFound(v1alpha1.Resource("credentials"), "postgres-orders.app")))
 	f(exitRefused, "You need get", refuses(apierrors.NewForbidden(v1alpha1.Resource("credentials"), "postgres-orders.app", errors.New("no"))))
 }
 
@@ -79,7 +79,16 @@ func TestFlagsOfAWaitThatCannotStandTogetherAreToldBeforeAnythingIsAsked(t *test
 	f("--for", "")
 	f("--for", "", "--for=ready")
 	f("--timeout", "", "--for=attributed", "--timeout=0s")
-	f("--id is empty", "", "--for=attributed", "--id=")
+	f("requires --address", "secret", "--for=login")
+	f("--for login", "", "--for=applied", "--address=h")
+	f("--id", "secret", "--for=login", "--address=h", "--id=x")
+	f("--engine", "secret", "--for=login", "--address=h", "--engine=redis")
+	f("--tls", "secret", "--for=login", "--address=h", "--tls=prefer")
+	f("--tls-ca", "secret", "--for=login", "--address=h", "--tls=disable", "--tls-ca=f")
+	f("HOST:PORT", "secret", "--for=login", "--address=h:p")
+	f("one line", "", "--for=login", "--address=h")
+	f("one line", "secret\nsecret\n", "--for=login", "--address=h")
+	f("--id must not be empty", "", "--for=attributed", "--id=")
 }
 
 // inState is a credential whose newest operation, revision 7, is in some state in its engine.
@@ -96,8 +105,8 @@ func TestAWaitForTheEngineEndsWhenItHasThePassword(t *testing.T) {
 	r := s.command(t, "wait", "postgres-orders.app", "--for=applied", "--id=id-7")
 	assert.Equal(t, exitOK, r.code, r.err)
 	assert.Equal(t, "postgres-orders.app: new password, revision 7, applied\n", r.out)
-	assert.Contains(t, r.err, "does not have revision 7: it has not come by yet")
-	assert.Contains(t, r.err, "does not have revision 7: it could not")
+	assert.Contains(t, r.err, "has not applied revision 7: it has not come by yet")
+	assert.Contains(t, r.err, "has not applied revision 7: it could not")
 }
 
 func TestAWaitForTheEngineThatIsOfNoUseEndsAtOnce(t *testing.T) {
@@ -112,9 +121,9 @@ func TestAWaitForTheEngineThatIsOfNoUseEndsAtOnce(t *testing.T) {
 		assertSafe(t, r.err)
 		assert.Len(t, s.requests(), 1)
 	}
-	f(exitOther, `nobody knows whether the application has revision 7: try to log in\x1b`, inState("Unknown", "try to log in\x1b"))
+	f(exitOther, `state is unknown for revision 7: try to log in\x1b`, inState("Unknown", "try to log in\x1b"))
 	unsaid := inState("", "")
 	unsaid.Status.Engine = nil // an older server
-	f(exitOther, "the server does not say", unsaid)
+	f(exitOther, "the server does not report", unsaid)
 	f(exitConflict, "revision 6 was replaced by revision 7", inState("Applied", ""), "--id=id-6")
 }
