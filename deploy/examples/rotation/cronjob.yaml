@@ -1,0 +1,73 @@
+# Rotates the login in the orders-db Secret every 30 days. The Job runs daily, so a failed switch is resumed the next day.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: orders-rotation}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: orders-rotation}
+rules:
+  - apiGroups: [credentials.cozystack.io]
+    resources: [credentials]
+    resourceNames: [orders.blue, orders.green]
+    verbs: [get]
+  - apiGroups: [credentials.cozystack.io]
+    resources: [credentials/mint, credentials/revoke]
+    resourceNames: [orders.blue, orders.green]
+    verbs: [create]
+  # The Secret must already exist, because RBAC cannot restrict create by name.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [orders-db]
+    verbs: [get, update]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [orders]
+    verbs: [get, patch]
+  # To wait until the old pods are gone.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: orders-rotation}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: orders-rotation}
+subjects: [{kind: ServiceAccount, name: orders-rotation}]
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: orders-rotation}
+spec:
+  schedule: "17 3 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      # Retrying does not fix invalid arguments (2), missing permissions (3) or missing objects (4).
+      podFailurePolicy:
+        rules:
+          - {action: FailJob, onExitCodes: {containerName: switch, operator: In, values: [2, 3, 4]}}
+      template:
+        metadata:
+          labels: {policy.cozystack.io/allow-to-apiserver: "true"} # required by Cozystack's network policy
+        spec:
+          serviceAccountName: orders-rotation
+          restartPolicy: Never
+          securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+          containers:
+            - name: switch
+              image: ghcr.io/mintlog/mintlog:0.3.0 # the image that you installed mintlog from
+              command: [/kubectl-credentials]
+              args:
+                - switch
+                - orders.blue
+                - orders.green
+                - --to-secret=orders-db
+                - --restart=deploy/orders
+                - --if-older=30d
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
