@@ -59,7 +59,7 @@ func released(t *testing.T) plugin {
 		}
 		var filled strings.Builder
 		err = inner.Execute(&filled, release{tag})
-		return fmt.Sprintf("uri: %s\n      sha256: %s", &filled, strings.Repeat("0a", 32)), err
+		return fmt.Sprintf("uri: %s\n    sha256: %s", &filled, strings.Repeat("0a", 32)), err
 	}}).Parse(string(text))
 	require.NoError(t, err)
 	var filled bytes.Buffer
