@@ -42,7 +42,7 @@ func TestThePanelWhoShowsEveryChangeOfTheChosenPasswordsNewestFirst(t *testing.T
 	add("9", "jane", "create", "credentials", "mint", app, map[string]string{"requestURI": "/apis?dryRun=All"})
 	add("10", "ivan", "create", "credentials", "mint", app, map[string]string{"responseStatus.code": "403"})
 	add("11", "jane", "create", "credentials", "mint", app, map[string]string{"objectRef.namespace": "tenant-acme-dev", "requestURI": "/apis?fieldManager=dryRun"})
-	add("12", "jane", "create", "credentials", "mint", app, map[string]string{"cluster": "prod-eu"})
+	add("12", "jane", "create", "credentials", "mint", app, map[string]string{"cluster": "prod.eu"})
 	add("13", "jane", "get", "secrets", "", app+".account", nil)
 	victorialogs.InsertAsCozystack(t, server, records...)
 
@@ -50,7 +50,7 @@ func TestThePanelWhoShowsEveryChangeOfTheChosenPasswordsNewestFirst(t *testing.T
 		`tenant-acme/postgres-orders.app: written, not by mintlog, by "jane, by the platform" from 10.0.0.7 with kubectl`,
 		"tenant-acme/postgres-orders.app: revoked, by root, acting as jane from 10.0.0.7 with kubectl",
 		"tenant-acme/postgres-orders.app: new account, by the platform",
-		"tenant-acme/postgres-orders.app: deleted, by the platform",
+		"tenant-acme/postgres-orders.app: deleted with its application, by the platform",
 		"tenant-acme/postgres-orders.app: new password, by NOBODY IN THE LOG: treat it as an intrusion",
 		"tenant-acme/postgres-orders.app: new password, by NOBODY IN THE LOG: treat it as an intrusion",
 		"tenant-acme/postgres-orders.app: new password, by jane from 10.0.0.7 with kubectl",
@@ -58,4 +58,5 @@ func TestThePanelWhoShowsEveryChangeOfTheChosenPasswordsNewestFirst(t *testing.T
 	assert.Equal(t, own, victorialogs.Who(t, server, "tenant-acme", `postgres-orders\.app`), "one of each, and not those whose names begin like it")
 	assert.Len(t, victorialogs.Who(t, server, ".*", ".*"), len(own)+2, "all")
 	assert.Equal(t, own, victorialogs.Who(t, server, "(tenant-acme|tenant-b)", `(postgres-orders\.app|x)`), "several")
+	assert.Len(t, victorialogs.Panel(t, server, map[string]string{"cluster": `prod\.eu`}), 1, "a cluster name as Grafana escapes it")
 }

@@ -60,18 +60,18 @@ func known() []event.Event {
 	robot.User.Extra = map[string][]string{
 		"authentication.kubernetes.io/pod-name": {"ci-1"}, "authentication.kubernetes.io/credential-id": {"JTI=7"},
 	}
-	robot.RequestURI += "?fieldManager=dryRun" // is none
+	robot.RequestURI += "?x=?dryRun" // is none
 	conflict := request(6, "jane", reader, "mint", 409)
 	elsewhere := request(7, "pete", app, "mint", 201)
 	elsewhere.ObjectRef.Namespace = "tenant-other"
 	dry := request(9, "jane", app, "mint", 201)
-	dry.RequestURI += "?fieldManager=x&dryRun=All"
+	dry.RequestURI += "?fieldManager=x&dry%52un=All"
 	dryWrite := write(dry, "mallory", "patch")
 	dryWrite.RequestURI += "?dryRun=All"
 	forged := write(request(10, "", app, "mint", 200), mintServer, "update")
 	return []event.Event{
 		dry, dryWrite, forged, write(forged, "system:serviceaccount:mintlog:projector", "patch"), received, minted, write(minted, mintServer, "update"), through, write(through, mintServer, "update"), refused,
-		skewed, write(skewed, mintServer, "update"), robot, write(robot, mintServer, "update"), conflict,
+		skewed, write(skewed, mintServer, "update"), robot, write(robot, "system:serviceaccount:mintlog:mintlog", "update"), conflict,
 		elsewhere, write(elsewhere, mintServer, "update"), write(request(8, "", app, "mint", 200), "mallory", "patch"),
 	}
 }
@@ -88,27 +88,27 @@ var expected = map[string]struct {
 	fields []string
 	rows   []string
 }{
-	"Who asked for passwords in the last week?": {
+	"Mint and revoke requests": {
 		[]string{"_time", "user_username", "impersonatedUser.username", "objectRef.subresource", "objectRef.namespace"},
 		[]string{
 			"7 pete  mint tenant-other", "6 jane  mint tenant-acme", "5 system:serviceaccount:tenant-acme:tenant-acme  mint tenant-acme",
 			"4 jane  revoke tenant-acme", "3 ivan  mint tenant-acme", "2 root olga mint tenant-acme", "1 jane  mint tenant-acme",
 		},
 	},
-	"Who changed the password of one credential?": {
-		[]string{"_time", "user_username", "verb", "objectRef.subresource", "responseStatus.code", "asked"},
-		[]string{"10 " + mintServer + " update  200 ", "8 mallory patch  200 ", "4 jane create revoke 503 yes", "1 jane create mint 201 yes"},
+	"Changes to one credential": {
+		[]string{"_time", "what", "who"},
+		[]string{"10 new password NOBODY IN THE LOG: treat it as an intrusion", "8 written, not by mintlog mallory", "4 revoked jane", "1 new password jane"},
 	},
-	"What did one person ask for, also in others' names?": {
+	"Requests by one user": {
 		[]string{"_time", "objectRef.name", "objectRef.subresource"}, []string{"6 " + reader + " mint", "4 " + app + " revoke", "1 " + app + " mint"},
 	},
-	"Who acted as somebody else?": {[]string{"_time", "user_username", "impersonatedUser.username"}, []string{"2 root olga"}},
-	"What was refused?":           {[]string{"_time", "user_username", "responseStatus.code"}, []string{"6 jane 409", "3 ivan 403"}},
-	"With which token, and from which pod?": {
+	"Impersonated requests": {[]string{"_time", "user_username", "impersonatedUser.username"}, []string{"2 root olga"}},
+	"Refused requests":      {[]string{"_time", "user_username", "responseStatus.code"}, []string{"6 jane 409", "3 ivan 403"}},
+	"Requests from pods": {
 		[]string{"_time", "user_extra.authentication.kubernetes.io/pod-name", "user_extra.authentication.kubernetes.io/credential-id"},
 		[]string{`5 ["ci-1"] ["JTI=7"]`},
 	},
-	"Which passwords really changed?": {
+	"Passwords stored by mintlog": {
 		[]string{"_time", "objectRef.namespace", "objectRef.name", "objectRef.uid"},
 		[]string{
 			"10 tenant-acme " + app + ".account uid-" + app, "7 tenant-other " + app + ".account uid-" + app, "5 tenant-acme " + reader + ".account uid-" + reader,
@@ -116,12 +116,12 @@ var expected = map[string]struct {
 			"1 tenant-acme " + app + ".account uid-" + app,
 		},
 	},
-	"Who else wrote account Secrets?": {[]string{"_time", "user_username", "verb", "objectRef.name"}, []string{"8 mallory patch " + app + ".account"}},
-	"When did each password last change?": {
+	"Direct writes of account Secrets": {[]string{"_time", "user_username", "verb", "objectRef.name"}, []string{"8 mallory patch " + app + ".account"}},
+	"Last change of each password": {
 		[]string{"last_change", "objectRef.namespace", "objectRef.name"},
 		[]string{"5 tenant-acme " + reader + ".account", "7 tenant-other " + app + ".account", "10 tenant-acme " + app + ".account"},
 	},
-	"How many a day?": {[]string{"objectRef.subresource", "requests"}, []string{"mint 4"}},
+	"Requests per day": {[]string{"objectRef.subresource", "requests"}, []string{"mint 4"}},
 }
 
 // queries are the LogsQL of docs/queries.md by the heading above it.
