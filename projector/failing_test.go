@@ -188,7 +188,7 @@ func TestARefusedHistoryIsLoggedWithoutWhatTheAnswerQuotes(t *testing.T) {
 	}))
 	b.publish(a.operate("jane"))
 	a.eventually("jane")
-	assert.Contains(t, b.log.String(), "refuses the history")
+	assert.Contains(t, b.log.String(), "rejected the history")
 	assert.NotContains(t, b.log.String(), base64.StdEncoding.EncodeToString([]byte("stored-1")), "the password as stored")
 	assert.NotContains(t, b.log.String(), "managedFields")
 }

@@ -393,7 +393,8 @@ func TestWhoWroteTheSecretOutOfBandIsNamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := account("jane", "jane")
 			a.StoredMatches = false
-			assert.Equal(t, history.History{Writers: want}, Fold(a, events, own))
+			folded := Fold(a, events, own)
+			assert.Equal(t, history.History{Writers: want, Candidates: folded.Candidates}, folded)
 			a.StoredMatches = true
 			assert.Equal(t, history.History{}, Fold(a, events, own))
 		})
@@ -424,6 +425,27 @@ func TestWhoWroteTheSecretOutOfBandIsNamed(t *testing.T) {
 		write(2, "w2"), write(3, "w3"), write(4, "w4"), write(5, "w5"), write(6, "w6"), write(7, "w7"))
 	f("one who writes again and again", []string{"ivan", "anna"},
 		write(2, "anna"), write(3, "ivan"), write(4, "ivan"), write(5, "ivan"), write(6, "ivan"), write(7, "ivan"))
+}
+
+func TestCandidatesKeepImpersonatorsAndOmitWritesThatKeptThePassword(t *testing.T) {
+	annotated := func(keys ...string) func(*event.Event) {
+		return func(e *event.Event) {
+			for _, key := range keys {
+				e.Annotations[key] = "true"
+			}
+		}
+	}
+	a := account("jane", "jane")
+	a.StoredMatches = false
+	kept, err := decode(encode(evidence(a, []event.Event{
+		write(2, "root", onBehalfOf("jane")),
+		write(3, "controller"),
+		write(4, "labeler", annotated(event.PasswordUnchangedAnnotation)),
+		write(5, "retried", annotated(event.PasswordUnchangedAnnotation, event.PasswordWrittenAnnotation)),
+		write(6, "rehearsed", annotated(event.PasswordWrittenAnnotation, event.DryRunAnnotation)),
+	}, own)))
+	require.NoError(t, err)
+	assert.Equal(t, []history.Writer{{By: "retried"}, {By: "controller"}, {By: "jane", ImpersonatedBy: "root"}}, Fold(a, kept, own).PossibleWriters())
 }
 
 var strangeNames = []string{

@@ -70,3 +70,22 @@ func TestAnAccountThatHasJustChangedIsNotCompared(t *testing.T) {
 	assert.Empty(t, r.Differences(start, at(2), nil))
 	assert.Len(t, r.Differences(start, at(10), nil), 1)
 }
+
+func TestRebuildAcceptsHistoriesOfEarlierReleases(t *testing.T) {
+	differences := func(message string, writers ...string) []Rewritten {
+		shown := history.History{Writers: writers, Findings: []history.Finding{{Type: history.FindingMismatch, Revision: 1, Message: message}}}
+		secret := secretOf(account("jane"), shown.Encode())
+		secret.Data = map[string][]byte{corev1.BasicAuthPasswordKey: []byte("written directly")}
+		r := NewRebuild(own)
+		require.True(t, r.Add(secret))
+		for _, e := range []event.Event{request(1, "ivan"), write(2, "anna"), write(3, "root", onBehalfOf("zoe"))} {
+			r.Take(e)
+		}
+		return r.Differences(start, at(60), nil)
+	}
+	const earlier = "The audit log has this operation under another user than the one that the mint server saw. " +
+		"Its request did not come through kube-apiserver as logged, or the ledger was written by another hand."
+	assert.Empty(t, differences(earlier, "anna", "root", "zoe"))
+	assert.Len(t, differences(earlier, "anna", "zoe"), 1)
+	assert.Len(t, differences("This is harmless.", "anna", "root", "zoe"), 1)
+}

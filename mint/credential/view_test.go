@@ -108,6 +108,24 @@ func TestAnOperationWithoutAnEventIsAttributedByItsAge(t *testing.T) {
 	f(-time.Minute, "Pending", false)
 }
 
+func TestTheAttributionDeadlineIsConfigurable(t *testing.T) {
+	for age, want := range map[time.Duration]string{9 * time.Minute: "Pending", 10 * time.Minute: "Unattributed"} {
+		v := viewer{now: func() time.Time { return minted.Add(age) }, retention: time.Hour, deadline: 10 * time.Minute}
+		c, _ := v.view(mintedSecret(withoutHistory))
+		assert.Equal(t, want, c.Status.History[0].Attribution)
+	}
+}
+
+func TestOutOfBandNamesAUserOnlyIfThereIsOneCandidate(t *testing.T) {
+	assert.Empty(t, viewAt(time.Hour, writtenByHand("anna", "zoe")).Status.Findings[0].By)
+	c := viewAt(time.Hour, func(s *corev1.Secret) {
+		writtenByHand()(s)
+		withHistory(history.History{Writers: []string{"jane", "root"}, Candidates: []history.Writer{{By: "jane", ImpersonatedBy: "root"}}})(s)
+	})
+	assert.Equal(t, []string{"jane", "root"}, []string{c.Status.Findings[0].By, c.Status.Findings[0].ImpersonatedBy})
+	assert.Equal(t, "root, acting as jane", by(c))
+}
+
 type openGaps []gap.Gap
 
 func (g openGaps) OpenGaps() []gap.Gap { return g }
@@ -136,7 +154,7 @@ func TestAnUnattributedOperationThatLiesInAnOpenGapSaysSo(t *testing.T) {
 	assert.Equal(t, "Unattributed", status.History[0].Attribution)
 	assert.Empty(t, status.History[0].By)
 	assert.Equal(t, `the audit log "file:audit.log" is missing from 2026-03-01T11:59:00Z until 2026-03-01T12:01:00Z (rotated file is gone), `+
-		`and the name may be there; "mintlog replay" may bring it back`, status.Findings[1].Message)
+		`and the event may be in that gap; "mintlog replay" may recover it`, status.Findings[1].Message)
 	status = f(time.Hour, []string{"Unattributed", "Gap"}, withoutHistory, endless)
 	assert.Contains(t, status.Findings[1].Message, "is missing until 2026-03-01T13:00:00Z (")
 
@@ -218,9 +236,9 @@ func TestAPasswordThatTheNewestEntryDidNotWriteIsOutOfBandAndNamesItsWriters(t *
 		assert.Equal(t, "OutOfBand", c.Status.Findings[0].Type)
 		assert.Contains(t, c.Status.Findings[0].Message, want)
 	}
-	f(nil, "names nobody")
+	f(nil, "has no write")
 	f([]string{"ivan"}, `"ivan"`)
-	f([]string{"ivan", "olga\n"}, `"ivan", "olga\n"`)
+	f([]string{"ivan", "olga\n"}, `the candidates are "ivan" and "olga\n"`)
 
 	c := viewAt(time.Hour, withHistory(history.History{
 		Entries: []history.Entry{{ID: entryID, Revision: 2, By: "jane"}}, Writers: []string{"ivan"},
@@ -261,7 +279,8 @@ func TestTheTableSaysWhoOrWhyNobody(t *testing.T) {
 	entry := history.Entry{ID: entryID, Revision: 2, By: "jane"}
 	f(nil, time.Hour, "jane", "<none>")
 	f(withHistory(history.History{Entries: []history.Entry{{ID: entryID, Revision: 2, By: "jane", ImpersonatedBy: "root"}}}), time.Hour, "root, acting as jane", "<none>")
-	f(writtenByHand("ivan", "eve"), time.Hour, "ivan", "OutOfBand")
+	f(writtenByHand("ivan", "eve"), time.Hour, "ivan or eve", "OutOfBand")
+	f(writtenByHand("ivan or eve"), time.Hour, `"ivan or eve"`, "OutOfBand")
 	f(writtenByHand("<platform>"), time.Hour, `"<platform>"`, "OutOfBand")
 	f(writtenByHand(), time.Hour, "<by hand>", "OutOfBand")
 	f(withoutHistory, 0, "<pending>", "<none>")

@@ -8,6 +8,9 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
+// accountLag is how far the Account that a reader sees, which comes from a cache, may be behind the audit log.
+const accountLag = ledger.ClockSkew
+
 // An Account is the current state of an account. It shows what the audit log cannot: that a deletion did not happen,
 // or that a restore undid an operation.
 type Account struct {
@@ -34,7 +37,8 @@ func (c *Change) MayBeDryRun() bool {
 
 func (c *Change) dependsOnAccount() bool {
 	_, ours := c.Event.Operation()
-	return c.Effect != EffectRefused && c.Effect != EffectDryRun && (ours || c.What() == "Delete")
+	kind := c.Class.Kind()
+	return c.Effect != EffectRefused && c.Effect != EffectDryRun && (ours || kind == KindDelete || kind == KindBulkDelete)
 }
 
 // correct revises the effect of a request or a deletion.

@@ -20,6 +20,8 @@ type Record struct {
 	Event     event.Event
 	Class     Class
 	Signature Signature
+	// FiledAt is the time by which the archive sorted the record, if any. A forged event may claim another.
+	FiledAt time.Time
 }
 
 // An Effect is what all available records together say about the result of a request.

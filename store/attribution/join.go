@@ -41,12 +41,13 @@ func NewJoiner(o JoinOptions, handle func(*Change) error) *Joiner {
 
 // Add takes the next record. Duplicates are harmless. It returns the handler's error.
 func (j *Joiner) Add(r Record) error {
-	for len(j.waiting) > 0 && r.Event.RequestReceivedTimestamp.Before(j.waiting[0].Event.RequestReceivedTimestamp.Add(-CommitAfter)) {
+	position := cmp.Or(r.FiledAt, r.Event.RequestReceivedTimestamp)
+	for len(j.waiting) > 0 && position.Before(j.waiting[0].Event.RequestReceivedTimestamp.Add(-CommitAfter)) {
 		if err := j.emit(); err != nil {
 			return err
 		}
 	}
-	if r.Class.Action == "" || !r.Class.IsRequest() && r.Event.Stage == event.RequestReceived {
+	if !r.Class.IsRequest() && r.Event.Stage == event.RequestReceived {
 		return nil
 	}
 	key := keyOf(&r.Event)
@@ -69,10 +70,9 @@ func (j *Joiner) Flush() error {
 
 // merge compares c, the last of related, with the other records of its request, and marks those that add nothing.
 func (c *Change) merge(related []*Change) {
-	limit := c.Event.RequestReceivedTimestamp.Add(time.Second)
-	for i := len(related) - 2; i >= 0 && related[i].Event.RequestReceivedTimestamp.Before(limit); i-- {
-		known := related[i]
-		if known.claimed || !sameRequest(&known.Event, &c.Event) {
+	second := c.Event.RequestReceivedTimestamp.Unix()
+	for _, known := range related[:len(related)-1] {
+		if known.claimed || known.Event.RequestReceivedTimestamp.Unix() != second || !sameRequest(&known.Event, &c.Event) {
 			continue
 		}
 		if known.absorb(c) {
@@ -125,7 +125,7 @@ func (j *Joiner) emit() error {
 	if survived && c.MayBeDryRun() {
 		c.Effect = EffectDryRun
 	}
-	if j.options.Account != nil && c.dependsOnAccount() {
+	if j.options.Account != nil && c.dependsOnAccount() && j.options.Now.Sub(c.Event.StageTimestamp) > accountLag {
 		if account := j.options.Account(&c.Event); account != nil {
 			account.correct(c, j.logsCommits)
 		}

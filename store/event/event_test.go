@@ -64,7 +64,11 @@ func TestTheOutcomeIsReadAsTheAuditLogAllows(t *testing.T) {
 	f("a 2xx that was not allowed", event.Refused, func(e *event.Event) {
 		e.Annotations["authorization.k8s.io/decision"] = "forbid"
 	})
-	f("no decision", event.Refused, func(e *event.Event) { e.Annotations = nil })
+	f("a 2xx without a decision", event.Succeeded, func(e *event.Event) { e.Annotations = nil })
+	f("a 500 without a decision", event.Refused, func(e *event.Event) { e.Annotations, e.ResponseStatus.Code = nil, 500 })
+	f("a 503 with a dedotted decision", event.Indeterminate, func(e *event.Event) {
+		e.Annotations, e.ResponseStatus.Code = map[string]string{"authorization_k8s_io/decision": "allow"}, 503
+	})
 	f("received", event.Received, func(e *event.Event) {
 		e.Stage, e.ResponseStatus, e.Annotations = event.RequestReceived, nil, nil
 	})
@@ -210,4 +214,12 @@ func BenchmarkIdentity(b *testing.B) {
 	for b.Loop() {
 		e.Identity()
 	}
+}
+
+func TestAdmissionAnnotationsDoNotChangeTheIdentity(t *testing.T) {
+	annotated := minted(func(e *event.Event) {
+		e.Annotations[event.DryRunAnnotation], e.ResponseStatus.Details.UID = "true", "u1"
+	})
+	assert.True(t, annotated.DryRun())
+	assert.Equal(t, minted(nil).Identity(), annotated.Identity())
 }

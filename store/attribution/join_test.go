@@ -1,0 +1,143 @@
+package attribution
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/auditlog"
+)
+
+var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+const testUID = "uid-postgres-orders.app"
+
+func mint(user string, code int) event.Event {
+	e := auditlog.Mint(noon, 1)
+	e.User.Username, e.ResponseStatus.Code = user, code
+	return e
+}
+
+func write(user, verb string) event.Event {
+	return auditlog.Write(mint("", 0), time.Millisecond, user, verb)
+}
+
+func later(e event.Event, d time.Duration) event.Event {
+	return auditlog.At(e, e.RequestReceivedTimestamp.Add(d))
+}
+
+func records(signature Signature, events ...event.Event) (all []Record) {
+	for _, e := range events {
+		all = append(all, Record{Event: e, Class: Classify(&e, InNamespace("mintlog")), Signature: signature})
+	}
+	return all
+}
+
+// expect checks the changes for many orders of simultaneous records, each given twice.
+func expect(t *testing.T, o JoinOptions, all []Record, want ...string) {
+	t.Helper()
+	if o.Now.IsZero() {
+		o.Now = noon.Add(time.Hour)
+	}
+	all, r := slices.Concat(all, all), rand.New(rand.NewPCG(1, 1))
+	for range 100 {
+		r.Shuffle(len(all), func(a, b int) { all[a], all[b] = all[b], all[a] })
+		slices.SortStableFunc(all, func(a, b Record) int {
+			return b.Event.RequestReceivedTimestamp.Compare(a.Event.RequestReceivedTimestamp)
+		})
+		var got []string
+		j := NewJoiner(o, func(c *Change) error {
+			line := strings.TrimSpace(fmt.Sprintln(strings.TrimPrefix(c.Event.User.Username, NamespacePrefix("mintlog")), c.What(), c.Effect, c.Signature))
+			if c.Contradicted {
+				line += " contradicted"
+			}
+			got = append(got, line)
+			return nil
+		})
+		for _, record := range all {
+			require.NoError(t, j.Add(record))
+		}
+		require.NoError(t, j.Flush())
+		require.ElementsMatch(t, want, got)
+	}
+}
+
+func TestSignedRecordsWin(t *testing.T) {
+	commit, done, lost := write(auditlog.MintServer, "update"), mint("root", 201), mint("root", 503)
+	f := func(signed, unsigned []event.Event, want ...string) {
+		t.Helper()
+		expect(t, JoinOptions{}, append(records(Signed, signed...), records(Unsigned, unsigned...)...), want...)
+	}
+	type events = []event.Event
+	genuine := events{auditlog.Received(done), done, commit}
+	truncated := done
+	truncated.RequestReceivedTimestamp = noon
+	f(genuine, genuine, "root Mint Done Signed")
+	f(genuine, events{truncated}, "root Mint Done Signed")
+	f(genuine, events{mint("root", 403), mint("ivan", 201)}, "root Mint Done Signed contradicted")
+	f(events{lost, commit}, events{later(mint("ivan", 201), time.Microsecond)}, "root Mint Done Signed", "ivan Mint Done Unsigned")
+	f(events{lost, commit}, events{later(commit, time.Second)}, "root Mint Done Signed", "mint Unasked Done Unsigned")
+	f(events{lost}, events{commit}, "root Mint Done Unsigned")
+	f(events{auditlog.Received(done), commit}, events{mint("root", 403)}, "root Mint Done Signed", "root Mint Refused Unsigned")
+	expect(t, JoinOptions{}, records("", done, commit, mint("root", 403), mint("ivan", 201)), "root Mint Done", "root Mint Refused", "ivan Mint Done")
+}
+
+func TestAnInconclusiveRequestFailedOnlyIfTheLogIsComplete(t *testing.T) {
+	lost, timedOut, cozystack := records("", mint("jane", 503)), write(auditlog.MintServer, "update"), mint("jane", 503)
+	timedOut.ResponseStatus.Code, cozystack.ObjectRef.APIGroup = 504, CozystackGroup
+	expect(t, JoinOptions{}, lost, "jane Mint Failed")
+	expect(t, JoinOptions{Now: noon.Add(time.Minute)}, lost, "jane Mint Unknown")
+	expect(t, JoinOptions{Deadline: 2 * time.Hour}, lost, "jane Mint Unknown")
+	expect(t, JoinOptions{Gaps: []gap.Gap{{From: noon, Until: noon.Add(time.Second)}}}, lost, "jane Mint Unknown")
+	expect(t, JoinOptions{}, append(records("", timedOut), lost...), "jane Mint Unknown")
+	expect(t, JoinOptions{}, records("", cozystack), "jane Mint Unknown")
+}
+
+func withAccount(uid string, created time.Duration, operations ...Operation) JoinOptions {
+	operations = append(operations, Operation{Operation: ledger.Create, At: noon.Add(created)})
+	return JoinOptions{Account: func(*event.Event) *Account {
+		return &Account{UID: uid, Created: noon.Add(created), Operations: operations}
+	}}
+}
+
+func TestTheLedgerCorrectsRequests(t *testing.T) {
+	done, lost := records("", mint("jane", 201), write(auditlog.MintServer, "update")), records("", mint("jane", 503))
+	expect(t, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane"}), done, "jane Mint Done")
+	expect(t, withAccount(testUID, -time.Hour), done, "jane Mint Undone")
+	expect(t, withAccount("restored", -time.Hour), done, "jane Mint Undone")
+	expect(t, withAccount("recreated", time.Second), done, "jane Mint Done")
+	expect(t, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon.Add(-time.Minute), Skewed: true}), done, "jane Mint Done")
+	expect(t, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane", ResponseUnknown: true}), lost, "jane Mint Done")
+	expect(t, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane"}), lost, "jane Mint Failed")
+}
+
+func TestADeletionIsNotReportedWhileTheSecretLivesOn(t *testing.T) {
+	deletion, bulk, update := write("ivan", "delete"), write("ivan", "deletecollection"), later(write("olga", "update"), time.Minute)
+	deletion.ObjectRef.UID, deletion.ResponseStatus.Details.UID = "", testUID
+	bulk.ObjectRef.UID, bulk.ObjectRef.Name = "", ""
+	expect(t, withAccount("recreated", 0), records("", deletion), "ivan Delete Done")
+	expect(t, withAccount(testUID, 0), records("", deletion), "ivan Delete DryRun")
+	expect(t, JoinOptions{}, records("", deletion, update), "olga Write Done", "ivan Delete DryRun")
+	expect(t, JoinOptions{}, append(records(Signed, deletion), records(Unsigned, update)...), "olga Write Done Unsigned", "ivan Delete Done Signed")
+	expect(t, withAccount("recreated", 0), records("", bulk), "ivan Delete Unknown")
+	expect(t, withAccount(testUID, -time.Hour), records("", bulk), "ivan Delete Missed")
+}
+
+func TestComponentsCoverBothModesAndNoOtherServiceAccount(t *testing.T) {
+	own := Components([]string{"system:serviceaccount:vault:mintlog", "custom"})
+	for user, want := range map[string]bool{
+		"custom": true, "system:serviceaccount:vault:mint": true,
+		"system:serviceaccount:vault:default": false, "system:serviceaccount:mintlog:mint": false, "vault:mint": false, "": false,
+	} {
+		assert.Equal(t, want, own.Has(user), user)
+	}
+}
