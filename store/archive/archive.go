@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -48,7 +48,7 @@ func strange(asked string, answer *http.Response) string {
 	if where != from {
 		where += " redirected to " + from + ", which"
 	}
-	return fmt.Sprintf("%s answered %d (%s), as VictoriaLogs does not: see that the URL leads to it, and to no login, other path or redirection",
+	return fmt.Sprintf("%s returned %d (%s), which is not a VictoriaLogs response: check that the URL points to VictoriaLogs and not to a login page or redirect",
 		where, answer.StatusCode, cmp.Or(contentType(answer), "no content type"))
 }
 
@@ -65,6 +65,8 @@ type Archive struct {
 	base    string
 	cluster string
 	client  *http.Client
+	access  Access
+	keys    *[]ed25519.PublicKey // nil: signatures are not checked; a pointer keeps Archive comparable
 }
 
 // New returns the archive of a cluster at baseURL ("http://host:9428"). The client decides on TLS and timeouts; nil means
@@ -76,7 +78,7 @@ func New(baseURL, cluster string, client *http.Client) *Archive {
 // insert sends compressed lines, 3 MiB of them at most. VictoriaLogs answers success for what it drops, and shows what it
 // takes after about a second: ask.
 func (a *Archive) insert(ctx context.Context, body []byte) error {
-	answer, err := a.ask(ctx, "insert", "/insert/jsonline?_stream_fields=log_source,stage,verb&_msg_field=_msg&_time_field=_time",
+	answer, err := a.ask(ctx, "insert", "/insert/jsonline?_stream_fields="+strings.Join(streamFields, ",")+"&_msg_field=_msg&_time_field=_time",
 		http.Header{"Content-Type": {"application/stream+json"}, "Content-Encoding": {"gzip"}}, body)
 	if err != nil {
 		return err
@@ -95,18 +97,21 @@ func (a *Archive) ask(ctx context.Context, doing, path string, header http.Heade
 		return nil, fmt.Errorf("%s: %w", doing, err)
 	}
 	request.Header = header
-	header.Set("AccountID", "0")
-	header.Set("ProjectID", "0")
+	if err := a.access.apply(request); err != nil {
+		return nil, fmt.Errorf("%s: %w", doing, err)
+	}
 	answer, err := a.client.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", doing, err)
 	}
-	failure := &statusError{answer.StatusCode, fmt.Sprintf("%s: VictoriaLogs answered %d", doing, answer.StatusCode)}
+	failure := &statusError{answer.StatusCode, fmt.Sprintf("%s: VictoriaLogs returned %d", doing, answer.StatusCode)}
 	switch {
 	case contentType(answer) == "text/html" || answer.Request.Method != method: // a page for people, or of whoever a redirection led to
 		failure.text = doing + ": " + strange(a.base+path, answer)
 	case answer.StatusCode/100 == 2:
 		return answer, nil
+	case answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden: // a proxy may quote the token
+		failure.text += ": check the bearer token, or the username and password"
 	case header.Get("Content-Encoding") == "": // errors of inserts quote the lines sent
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300))
 		failure.text += fmt.Sprintf(": %q", text)
@@ -114,118 +119,12 @@ func (a *Archive) ask(ctx context.Context, doing, path string, header http.Heade
 	return nil, errors.Join(failure, answer.Body.Close())
 }
 
-// Query calls handle with every event that the query asks for, newest first by time of reception (which of two of the
-// same microsecond comes first is left open), each once however often it was inserted, marked with Source "archive". It
-// stops at handle's first error and returns that.
-//
-// It asks for page after page, each read before its events are handled: a handler may take its time, and VictoriaLogs
-// ends what takes longer than 30 s.
-func (a *Archive) Query(ctx context.Context, q Query, handle func(event.Event) error) error {
-	return a.query(ctx, q, 1, handle, func() {})
-}
-
-// query asks for each page so many times, and tells of each row that is what was asked for and cannot be read; of one
-// that stands on the edge of two pages it may do so twice.
-func (a *Archive) query(ctx context.Context, q Query, tries int, handle func(event.Event) error, unreadable func()) error {
-	found := &results{query: q, handle: handle, unreadable: unreadable}
-	size := cmp.Or(q.page, pageSize)
-	for {
-		page, err := a.patiently(ctx, q, size, tries)
-		if err != nil {
-			return err
-		}
-		for _, r := range page {
-			if err := found.take(r); err != nil {
-				return err
-			}
-		}
-		if len(page) < size {
-			return nil
-		}
-		end := page[len(page)-1].at.Add(time.Nanosecond) // rows of that very time may be on both sides of the page's end
-		if end.Equal(q.End) {
-			size *= 2
-		}
-		q.End = end
-	}
-}
-
-// pageSize is how many rows are asked for at a time; a row has at most maxLine bytes. A page whose rows are all of one
-// time is asked for again twice as long.
-const pageSize = 200
-
-// A filed is a row of a page, read.
-type filed struct {
-	at    time.Time // that it is filed under
-	event event.Event
-	err   error // why it gives no event
-}
-
-// page reads the newest rows of a query, newest first. A large page is asked for unsorted first: it may hold all rows,
-// which VictoriaLogs finds in half the time that it takes to sort them.
-func (a *Archive) page(ctx context.Context, q Query, size int) ([]*filed, error) {
-	filter, limit := a.within(q.Start, q.End, logSource)+q.filter(), " | limit "+strconv.Itoa(size)+withoutOthers
-	if q.page > 0 {
-		all, err := a.collect(ctx, filter+limit)
-		if err != nil || len(all) < size {
-			slices.SortStableFunc(all, func(a, b *filed) int { return b.at.Compare(a.at) })
-			return all, err
-		}
-	}
-	return a.collect(ctx, filter+" | sort by (_time) desc"+limit)
-}
-
-// withoutOthers leaves out what no event is read from, a third of each row.
-const withoutOthers = " | delete _stream, _stream_id, log_source, kind, level, cluster, tenant, operation, " + fieldBatch + ", " + fieldEventID
-
-func (a *Archive) collect(ctx context.Context, logsQL string) ([]*filed, error) {
-	var page []*filed
-	err := a.rows(ctx, logsQL, func(r row) error {
-		at, err := readTime(r, fieldTime)
-		if err != nil {
-			return err
-		}
-		e, err := fromRow(r)
-		page = append(page, &filed{at, e, err})
-		return nil
-	})
-	return page, err
-}
-
-// results passes events on, each once.
-type results struct {
-	query      Query
-	handle     func(event.Event) error
-	unreadable func()
-	at         time.Time           // of the events seen last
-	seen       map[string]struct{} // identities of the events of that time: equal events are filed under equal times
-}
-
-func (f *results) take(r *filed) error {
-	if r.err != nil {
-		f.unreadable()
-		return nil
-	}
-	e := r.event
-	if !f.query.matches(&e) {
-		return nil // a read of a Secret, and what else the filter lets through
-	}
-	if t := rowTime(&e); f.seen == nil || !t.Equal(f.at) {
-		f.at, f.seen = t, map[string]struct{}{}
-	}
-	id := e.Identity()
-	if _, ok := f.seen[id]; ok {
-		return nil
-	}
-	f.seen[id] = struct{}{}
-	e.Source = sourceArchive
-	return f.handle(e)
-}
-
 // rows streams the rows of a LogsQL query. The next row overwrites the one before.
 func (a *Archive) rows(ctx context.Context, logsQL string, handle func(row) error) error {
 	const path = "/select/logsql/query"
-	answer, err := a.ask(ctx, "query", path, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(url.Values{"query": {logsQL}}.Encode()))
+	// A cluster may be configured to omit the rows of a storage node that is down.
+	form := url.Values{"query": {logsQL}, "allow_partial_response": {"0"}}
+	answer, err := a.ask(ctx, "query", path, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
 	if err != nil {
 		return err
 	}
@@ -256,12 +155,14 @@ func readLines(text io.Reader, handle func([]byte) error) error {
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
-		if err := handle(lines.Bytes()); err != nil {
+		if err := handle(lines.Bytes()); errors.Is(err, ErrNewerFormat) {
+			return err
+		} else if err != nil {
 			return fmt.Errorf("%w: %w", errNoRow, err)
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return fmt.Errorf("read the archive's answer: %w", err)
+		return fmt.Errorf("read rows: %w", err)
 	}
 	return nil
 }
@@ -293,8 +194,8 @@ func (a *Archive) recordedTogether(ctx context.Context, list []event.Event, foun
 		replayed[list[i].Identity()] = list[i].Source == sourceArchive
 	}
 	first, last := rowTime(&list[0]), rowTime(&list[len(list)-1])
-	query := a.within(first.Add(-time.Microsecond), last.Add(2*time.Microsecond), logSource) + "(" + Query{}.filter() + " or " + Query{KMS: true}.filter() + ")"
-	return a.rows(ctx, query, func(r row) error {
+	filter := "(" + Query{}.filter() + " or " + Query{KMS: true}.filter() + ")"
+	return a.scan(ctx, first.Add(-time.Microsecond), last.Add(2*time.Microsecond), logSource, filter, func(r row) error {
 		if _, err := readTime(r, fieldTime); err != nil {
 			return err // not a row
 		}
@@ -315,10 +216,11 @@ func (a *Archive) recordedTogether(ctx context.Context, list []event.Event, foun
 // present returns the identities of the events that the archive shows of a batch, and "" for its seal.
 func (a *Archive) present(ctx context.Context, e envelope) (map[string]bool, error) {
 	present := map[string]bool{}
-	query := timeFilter(e.First, e.Last.Add(time.Microsecond)) + " _stream:{log_source=~" + quote(logSource+"|"+sealSource) + "} " +
-		exactly(fieldBatch, e.Batch) + " | fields " + fieldBatch + ", " + fieldEventID
-	return present, a.rows(ctx, query, func(r row) error {
-		present[r[fieldEventID]] = true
-		return nil
+	rest := " _stream:{log_source=~" + quote(logSource+"|"+sealSource) + "} " + exactly(fieldBatch, e.Batch) + " | fields " + fieldBatch + ", " + fieldEventID
+	return present, a.eachWindow(ctx, e.First, e.Last.Add(time.Microsecond), func(from, to time.Time) error {
+		return a.rows(ctx, timeFilter(from, to)+rest, func(r row) error {
+			present[r[fieldEventID]] = true
+			return nil
+		})
 	})
 }

@@ -242,25 +242,25 @@ func TestAnAnswerThatIsNotVictoriaLogsSaysFromWhereItComesAndWhatToLookAt(t *tes
 		for path, ask := range asked {
 			err := ask()
 			require.Error(t, err, path)
-			for _, word := range append(words, "http://"+host+"/logs"+path, "see that the URL leads to it") {
+			for _, word := range append(words, "http://"+host+"/logs"+path, "check that the URL points to VictoriaLogs") {
 				assert.Contains(t, err.Error(), strings.ReplaceAll(word, "HOST", host), path)
 			}
 			assert.NotContains(t, err.Error(), "hunter2", "no secret of the URL")
 			assert.NotContains(t, err.Error(), "line contents", "nothing of what was sent")
 		}
 		_, err := archive.Retention(t.Context())
-		require.ErrorContains(t, err, "see that the URL leads to it", "what the doctor asks")
+		require.ErrorContains(t, err, "check that the URL points to VictoriaLogs", "what the doctor asks")
 		_, err = archive.recorded(t.Context(), mints(0, 1))
-		require.ErrorContains(t, err, "see that the URL leads to it", "what the archiver asks")
+		require.ErrorContains(t, err, "check that the URL points to VictoriaLogs", "what the archiver asks")
 	}
 	page := "<!DOCTYPE html><title>line contents</title>"
-	f(answers(http.StatusOK, "text/html; charset=utf-8", page), false, "answered 200 (text/html)")
-	f(answers(http.StatusUnauthorized, "text/html", page), false, "answered 401 (text/html)")
-	f(answers(http.StatusBadGateway, "text/html", page), false, "answered 502 (text/html)")
-	f(login(http.StatusFound), false, "redirected to http://HOST/login, which answered 200 (text/plain)")
-	f(login(http.StatusTemporaryRedirect), true, "redirected to http://HOST/login, which answered 200 (text/plain)")
-	f(answers(http.StatusOK, "text/plain", "ok"), true, "answered 200 (text/plain)")
-	f(answers(http.StatusOK, "application/json", `{"status":"error"}`), true, "answered 200 (application/json)")
+	f(answers(http.StatusOK, "text/html; charset=utf-8", page), false, "returned 200 (text/html)")
+	f(answers(http.StatusUnauthorized, "text/html", page), false, "returned 401 (text/html)")
+	f(answers(http.StatusBadGateway, "text/html", page), false, "returned 502 (text/html)")
+	f(login(http.StatusFound), false, "redirected to http://HOST/login, which returned 200 (text/plain)")
+	f(login(http.StatusTemporaryRedirect), true, "redirected to http://HOST/login, which returned 200 (text/plain)")
+	f(answers(http.StatusOK, "text/plain", "ok"), true, "returned 200 (text/plain)")
+	f(answers(http.StatusOK, "application/json", `{"status":"error"}`), true, "returned 200 (application/json)")
 }
 
 func TestAnAnswerThatIsCutShortIsNotTakenForAnothers(t *testing.T) {
@@ -271,7 +271,7 @@ func TestAnAnswerThatIsCutShortIsNotTakenForAnothers(t *testing.T) {
 	defer server.Close()
 	err := New(server.URL, DefaultCluster, nil).Query(t.Context(), Query{}, func(event.Event) error { return nil })
 	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
-	assert.NotContains(t, err.Error(), "leads to it")
+	assert.NotContains(t, err.Error(), "points to VictoriaLogs")
 }
 
 func TestAQueryThatVictoriaLogsDoesNotUnderstandIsAnErrorThatSaysWhy(t *testing.T) {
@@ -300,6 +300,9 @@ func TestAgesAreReadAsVictoriaLogsWritesThem(t *testing.T) {
 	f("7d", 7*day)
 	f("1.5d", 36*time.Hour)
 	f("1", 31*day)
+	f("12M", 12*31*day)
+	f("90s", 90*time.Second)
+	f("1d12h", 36*time.Hour)
 	f("1y", 365*day)
 	f("100y", 36500*day)
 	f("1000y", 0)

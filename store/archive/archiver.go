@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -49,7 +51,8 @@ const (
 type ArchiverOptions struct {
 	Archive *Archive
 	Stream  *stream.Stream
-	Key     ed25519.PrivateKey // signs what is archived
+	Key     ed25519.PrivateKey     // signs what is archived
+	Own     attribution.Identities // of the components; if unknown, rows do not say whether mintlog sent a request
 
 	Batch   int           // events fetched at a time; 0: 2000
 	Wait    time.Duration // for a batch to fill; 0: a second
@@ -76,8 +79,9 @@ type Archiver struct {
 }
 
 type archiverMetrics struct {
-	inserted, acknowledged, unconfirmed, errors prometheus.Counter
-	setAside                                    *prometheus.CounterVec
+	inserted, found, acknowledged, unconfirmed, errors prometheus.Counter
+	held                                               prometheus.Gauge
+	setAside                                           *prometheus.CounterVec
 }
 
 func newArchiverMetrics(registerer prometheus.Registerer) *archiverMetrics {
@@ -86,12 +90,16 @@ func newArchiverMetrics(registerer prometheus.Registerer) *archiverMetrics {
 		return auto.NewCounter(prometheus.CounterOpts{Name: "mintlog_archive_" + name, Help: help})
 	}
 	m := &archiverMetrics{
-		inserted:     counter("inserted_total", "Rows sent to VictoriaLogs: an event each, and one for each batch of them."),
+		inserted:     counter("inserted_total", "Rows sent to VictoriaLogs: one per event and one seal per batch."),
 		acknowledged: counter("acknowledged_total", "Rows that were read back after VictoriaLogs had written them to disk."),
-		unconfirmed:  counter("unconfirmed_total", "Rows that were sent and not found when read back; each is tried again."),
-		errors:       counter("errors_total", "Calls of VictoriaLogs or the stream that failed; each is tried again."),
+		unconfirmed:  counter("unconfirmed_total", "Rows that were sent and not found when read back; each is retried."),
+		errors:       counter("errors_total", "Failed requests to VictoriaLogs or the stream; each is retried."),
+		found:        counter("found_total", "Events that were not sent because VictoriaLogs already had them."),
+		held: auto.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "mintlog_archive_held", Help: "Events in batches that are waiting to be read back from VictoriaLogs.",
+		}, []string{"consumer"}).WithLabelValues(string(stream.ArchiverBatches)),
 		setAside: auto.NewCounterVec(prometheus.CounterOpts{
-			Name: "mintlog_archive_set_aside_total", Help: "Events that VictoriaLogs will not have, by reason.",
+			Name: "mintlog_archive_set_aside_total", Help: "Events that could not be archived, by reason.",
 		}, []string{"reason"}),
 	}
 	for _, reason := range []string{reasonTooLong, reasonRetention, reasonUnconfirmed} { // so that the first increase is seen
@@ -129,6 +137,7 @@ func (a *Archiver) Run(ctx context.Context) error {
 	running.Go(func() {
 		a.repeat(ctx, string(stream.ArchiverBatches), func() error { return a.deliver(ctx, &running) })
 	})
+	running.Go(func() { a.archiveGaps(ctx) })
 	running.Wait()
 	return nil
 }
@@ -175,7 +184,7 @@ func (a *Archiver) sealAll(ctx context.Context, messages []*stream.Message) erro
 	if err != nil {
 		return err
 	}
-	bounds := a.bounds(ctx)
+	found, bounds := len(recorded), a.bounds(ctx)
 	var entries []entry
 	var setAside []func() // said when the others are kept: until then all come again
 	for _, m := range messages {
@@ -197,6 +206,7 @@ func (a *Archiver) sealAll(ctx context.Context, messages []*stream.Message) erro
 	if err := a.chain.append(ctx, entries); err != nil {
 		return err
 	}
+	a.metrics.found.Add(float64(found))
 	for _, say := range setAside {
 		say()
 	}
@@ -219,15 +229,14 @@ func (a *Archiver) recorded(ctx context.Context, messages []*stream.Message) (ma
 
 // entry is the row of an event, or why VictoriaLogs would not have it.
 func (a *Archiver) entry(id string, e *event.Event, bounds retention) (entry, string) {
-	at := rowTime(e)
-	if !bounds.takes(at, time.Now()) {
+	if !bounds.takes(rowTime(e), time.Now()) {
 		return entry{}, reasonRetention
 	}
-	r, line, err := encode(a.options.Archive.cluster, e)
+	encoded, err := newEntry(a.options.Archive.cluster, id, a.options.Own, e)
 	if err != nil { // it is too long, or no JSON can hold it: trying again would not help
 		return entry{}, reasonTooLong
 	}
-	return entry{identity: id, namespace: cut(r[fieldNamespace]), at: at, digest: r.digest(), line: line}, ""
+	return encoded, ""
 }
 
 // deliver begins with the batch that is next. Any number may be on their way.
@@ -256,11 +265,18 @@ func keep(ctx context.Context, b *stream.Batch) {
 func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 	log := a.options.Log.With("sequence", b.Sequence)
 	e, _, err := openEnvelope(b.Value)
+	if errors.Is(err, ErrNewerFormat) {
+		a.metrics.errors.Inc()
+		log.Error("leaving a batch in the stream", "error", err)
+		return
+	}
 	if err != nil {
-		log.Error("a batch is not readable and is set aside", "error", err)
+		log.Error("discarding an unreadable batch", "error", err)
 		_ = b.Term("not a batch") // without it the batch comes again
 		return
 	}
+	a.metrics.held.Add(float64(e.Rows - 1))
+	defer a.metrics.held.Sub(float64(e.Rows - 1))
 	answering := time.Now() // since when VictoriaLogs answers
 	for looks, failures := 0, 0; ctx.Err() == nil; {
 		missing, err := a.complete(ctx, b, e)
@@ -279,7 +295,7 @@ func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 		}
 		if looks > 0 {
 			a.metrics.unconfirmed.Add(float64(missing))
-			log.Warn("rows were sent and are not in the archive; they are sent again", "rows", missing, "of", e.Rows)
+			log.Warn("resending rows that VictoriaLogs did not store", "rows", missing, "of", e.Rows)
 		}
 		if looks > 0 && time.Since(answering) > a.options.Patience {
 			a.metrics.setAside.WithLabelValues(reasonUnconfirmed).Add(float64(min(missing, e.Rows-1))) // the seal is no event
@@ -333,7 +349,7 @@ func (a *Archiver) bounds(ctx context.Context) retention {
 	if now := time.Now(); a.readAt.IsZero() || now.Sub(a.readAt) > retentionAge {
 		r, err := a.options.Archive.retention(ctx)
 		if err != nil {
-			a.options.Log.Warn("the archive does not say what it retains", "error", err)
+			a.options.Log.Warn("cannot read the retention of VictoriaLogs", "error", err)
 		} else {
 			a.retention = r
 		}

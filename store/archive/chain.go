@@ -38,7 +38,13 @@ type chain struct {
 	recent   map[string]uint64 // events of the last batches, with the batch's sequence
 }
 
-func newID() string { return strings.ToLower(rand.Text()[:13]) }
+// The form of batch and series IDs.
+const (
+	idLength   = 13
+	idAlphabet = "abcdefghijklmnopqrstuvwxyz234567"
+)
+
+func newID() string { return strings.ToLower(rand.Text()[:idLength]) }
 
 // append returns when all entries are durably in batches: those that are in one of the last already stay there alone.
 func (c *chain) append(ctx context.Context, entries []entry) error {
@@ -118,6 +124,9 @@ func (c *chain) follow(ctx context.Context) error {
 			return err
 		}
 		e, body, err := openEnvelope(value)
+		if errors.Is(err, ErrNewerFormat) {
+			return err
+		}
 		var lines map[string][]byte
 		if err == nil {
 			lines, err = decompress(body)
@@ -174,8 +183,11 @@ func decompress(body []byte) (map[string][]byte, error) {
 
 func openEnvelope(value []byte) (e envelope, body []byte, err error) {
 	head, body, _ := bytes.Cut(value, []byte("\n"))
-	if err := json.Unmarshal(head, &e); err != nil || e.Batch == "" {
-		return e, nil, errors.Join(errors.New("it is no batch"), err)
+	if err = decodeVersioned("a batch", head, &e, &e.Version); errors.Is(err, ErrNewerFormat) {
+		return e, nil, err
+	}
+	if err != nil || e.Batch == "" {
+		return e, nil, errors.Join(errors.New("invalid batch"), err)
 	}
 	return e, body, nil
 }
@@ -189,4 +201,15 @@ func NewestSeals(ctx context.Context, s *stream.Stream) (Heads, ed25519.PublicKe
 	}
 	e, _, err := openEnvelope(value)
 	return e.Heads, e.Key, err
+}
+
+// NewestKey returns the key that signed the last batch, even if VictoriaLogs has not stored that batch yet. It returns
+// stream.ErrNotFound if nothing has been signed.
+func NewestKey(ctx context.Context, s *stream.Stream) (ed25519.PublicKey, error) {
+	value, _, err := s.LastBatch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	e, _, err := openEnvelope(value)
+	return e.Key, err
 }

@@ -25,36 +25,36 @@ func OpenKey(path string) (ed25519.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("%s: it is not a private key in PEM", path)
+		return nil, fmt.Errorf("%s: must be a private key in PEM format", path)
 	}
 	parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if key, ok := parsed.(ed25519.PrivateKey); ok {
 		return key, nil
 	}
-	return nil, errors.Join(fmt.Errorf("%s: it is not an ed25519 key", path), err)
+	return nil, errors.Join(fmt.Errorf("%s: must be an ed25519 key", path), err)
 }
 
 // makeKey writes a new one. Of several processes that do so at once all use the one that was there first.
 func makeKey(path string) ([]byte, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	whole, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // of mode 0600
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	defer os.Remove(whole.Name())
 	err = pem.Encode(whole, &pem.Block{Type: "PRIVATE KEY", Bytes: der})
 	if err = errors.Join(err, whole.Sync(), whole.Close()); err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	if err := os.Link(whole.Name(), path); err != nil && !errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	return os.ReadFile(path)
 }
@@ -62,13 +62,13 @@ func makeKey(path string) ([]byte, error) {
 // EncodePublicKey is a public key as people are given it.
 func EncodePublicKey(key ed25519.PublicKey) string { return base64.StdEncoding.EncodeToString(key) }
 
-// ParsePublicKeys reads public keys, one a line or a word.
+// ParsePublicKeys reads public keys, separated by white space or commas.
 func ParsePublicKeys(text string) ([]ed25519.PublicKey, error) {
 	var keys []ed25519.PublicKey
-	for _, word := range strings.Fields(text) {
+	for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
 		key, err := base64.StdEncoding.DecodeString(word)
 		if err != nil || len(key) != ed25519.PublicKeySize {
-			return nil, fmt.Errorf("%q is not a public key: it has 44 characters and ends with =", word)
+			return nil, fmt.Errorf("%q is not a public key: must be 44 characters of base64", word)
 		}
 		keys = append(keys, key)
 	}

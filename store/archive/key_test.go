@@ -43,7 +43,7 @@ func TestWhatIsNoKeyIsNotQuoted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	require.NoError(t, os.WriteFile(path, []byte("hunter2"), 0o600))
 	_, err := OpenKey(path)
-	require.ErrorContains(t, err, "it is not a private key in PEM")
+	require.ErrorContains(t, err, "must be a private key in PEM")
 	assert.NotContains(t, err.Error(), "hunter2")
 	_, err = OpenKey(filepath.Join(t.TempDir(), "no", "key"))
 	require.Error(t, err)

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -33,8 +34,9 @@ func (a *Archive) within(start, end time.Time, source string) string {
 
 // filter is what stands behind that: requests for operations and writes of account Secrets.
 func (q Query) filter() string {
-	requests := exactly(fieldGroup, event.Group) + " " + exactly(fieldResource, event.Resource) + " " + quote(fieldSubresource) + `:in("mint","revoke")`
-	writes := exactly(fieldResource, "secrets") + " "
+	requests := quote(fieldGroup) + ":in(" + quote(event.Group) + "," + quote(attribution.CozystackGroup) + ") " +
+		exactly(fieldResource, event.Resource) + " " + quote(fieldSubresource) + `:in("mint","revoke")`
+	writes := exactly(fieldResource, "secrets") + " (verb:=deletecollection or "
 	if q.Credential != "" {
 		requests += " " + exactly(fieldName, q.Credential)
 		writes += exactly(fieldName, q.Credential+event.AccountSecretSuffix)
@@ -42,6 +44,7 @@ func (q Query) filter() string {
 		// The word is looked up in an index; the expression alone would read the name of every Secret.
 		writes += quote(fieldName) + ":" + quote("account") + " " + quote(fieldName) + ":~" + quote(`\.account$`)
 	}
+	writes += ")"
 	if q.KMS {
 		requests = exactly(fieldGroup, event.KMSGroup) + " " + exactly(fieldResource, "kmssecrets")
 		writes = exactly(fieldResource, "secrets") + " " + exactly(fieldAgent, event.KMSGroup+"/") + "*"
@@ -58,16 +61,15 @@ func (q Query) filter() string {
 
 // matches repeats in Go what the filter asked for, so that nothing foreign comes out whatever a filter lets through.
 func (q Query) matches(e *event.Event) bool {
-	_, isRequest := e.Operation()
 	namespace, credential := e.Account()
 	received := e.RequestReceivedTimestamp
-	wanted := isRequest || e.IsWrite()
+	wanted := attribution.Relevant(e)
 	if q.KMS {
 		wanted = e.IsKMS()
 	}
 	return wanted &&
 		(q.Namespace == "" || namespace == q.Namespace) &&
-		(q.Credential == "" || credential == q.Credential) &&
+		(q.Credential == "" || credential == q.Credential || e.IsCollectionDelete()) &&
 		(q.AuditID == "" || e.AuditID == q.AuditID) &&
 		(q.Start.IsZero() || !received.Before(q.Start)) &&
 		(q.End.IsZero() || received.Before(q.End))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -24,6 +25,8 @@ type Replayed struct {
 	Refused int
 	// Unreadable is about how many rows look like requests or writes of ours and give no event.
 	Unreadable int
+	// Contradicted counts unsigned rows that were skipped because a signed row says otherwise.
+	Contradicted int
 	// Reached is the time of reception from which on, to the end of what was asked for, all is published: whoever
 	// continues asks for what is before a microsecond later. Zero: nothing is.
 	Reached time.Time
@@ -39,7 +42,7 @@ func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.
 	flush := func() error {
 		if len(batch) > 0 {
 			if err := publish(ctx, batch); err != nil {
-				return fmt.Errorf("publish what the archive has: %w", err)
+				return fmt.Errorf("publish archived events: %w", err)
 			}
 		}
 		done.Published += len(batch)
@@ -49,7 +52,10 @@ func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.
 		tell(done)
 		return nil
 	}
-	err := a.query(ctx, q, replayTries, func(e event.Event) error {
+	found := &results{query: q, handle: func(e event.Event) error {
+		if _, isRequest := e.Operation(); !isRequest && !e.IsWrite() && !e.IsKMS() && !e.IsCollectionDelete() {
+			return nil // a request to the platform's own credentials API
+		}
 		reached = e.RequestReceivedTimestamp
 		if e.Stage != event.RequestReceived && !e.Eligible() {
 			refused++
@@ -60,11 +66,14 @@ func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.
 			return nil
 		}
 		return flush()
-	}, func() { done.Unreadable++ })
+	}}
+	err := a.query(ctx, found, replayTries)
+	done.Unreadable, done.Contradicted = found.unreadable, found.contradicted
 	if err != nil {
 		return done, err
 	}
-	return done, flush()
+	err = flush()
+	return done, err
 }
 
 // patiently asks for a page until it is there, an answer says that it will not be, or there were so many tries.
@@ -102,20 +111,24 @@ func (a *Archive) Witness(ctx context.Context, from, until time.Time, silence ti
 	last, end := from.Add(-silence), until.Add(silence)
 	var w Witness
 	for start := last; start.Before(end) && w.SilentFrom.IsZero(); start = start.Add(witnessSpan) {
-		query := fmt.Sprintf("%s | stats by (%s:%ds) min(%s) first, max(%s) last, count() rows | sort by (%s)",
-			a.within(start, start.Add(min(witnessSpan, end.Sub(start))), logSource)+exactly(fieldEventID, ""), fieldTime, int(silence.Seconds()), fieldTime, fieldTime, fieldTime)
-		err := a.rows(ctx, query, func(r row) error {
+		var active [][2]time.Time
+		stats := fmt.Sprintf(" | stats by (%[1]s:%[2]ds) min(%[1]s) first, max(%[1]s) last, count() rows", fieldTime, int(silence.Seconds()))
+		err := a.scan(ctx, start, earliest(start.Add(witnessSpan), end), logSource, exactly(fieldEventID, "")+stats, func(r row) error {
 			began, noBegin := readTime(r, "first")
 			ended, noEnd := readTime(r, "last")
 			rows, noNumber := strconv.Atoi(r["rows"])
-			if w.SilentFrom.IsZero() && began.Sub(last) > silence {
-				w.SilentFrom, w.SilentUntil = last, began
-			}
-			w.Rows, last = w.Rows+rows, ended
+			w.Rows, active = w.Rows+rows, append(active, [2]time.Time{began, ended})
 			return errors.Join(noBegin, noEnd, noNumber)
 		})
 		if err != nil {
 			return Witness{}, fmt.Errorf("look for other pipelines' events: %w", err)
+		}
+		slices.SortFunc(active, func(a, b [2]time.Time) int { return a[0].Compare(b[0]) })
+		for _, period := range active {
+			if w.SilentFrom.IsZero() && period[0].Sub(last) > silence {
+				w.SilentFrom, w.SilentUntil = last, period[0]
+			}
+			last = period[1]
 		}
 	}
 	if w.SilentFrom.IsZero() && end.Sub(last) > silence {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"regexp"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -37,7 +36,7 @@ var flags = regexp.MustCompile(`flag\{name="(\w+)", value="([^"]*)"`)
 // retention reads from VictoriaLogs' metrics how it was configured. Behind a proxy that does not show them the bounds
 // stay unknown.
 func (a *Archive) retention(ctx context.Context) (retention, error) {
-	answer, err := a.ask(ctx, "ask for the archive's retention", "/metrics", http.Header{}, nil)
+	answer, err := a.ask(ctx, "read the retention of VictoriaLogs", "/metrics", http.Header{}, nil)
 	if err != nil {
 		return retention{}, err
 	}
@@ -46,9 +45,12 @@ func (a *Archive) retention(ctx context.Context) (retention, error) {
 	bounds := map[string]*time.Duration{"retentionPeriod": &r.past, "maxBackfillAge": &r.backfill, "futureRetention": &r.future}
 	text, err := io.ReadAll(answer.Body)
 	if err != nil {
-		return retention{}, fmt.Errorf("ask for the archive's retention: %w", err)
+		return retention{}, fmt.Errorf("read the retention of VictoriaLogs: %w", err)
 	}
 	for _, flag := range flags.FindAllStringSubmatch(string(text), -1) {
+		if flag[1] == "storageNode" && flag[2] != "" {
+			return retention{}, nil // vlinsert or vlselect, which show defaults: only the storage nodes enforce a retention
+		}
 		if bound := bounds[flag[1]]; bound != nil {
 			*bound = parseAge(flag[2])
 		}
@@ -65,15 +67,26 @@ func (a *Archive) Retention(ctx context.Context) (time.Duration, error) {
 	return bounds.past, nil
 }
 
-// parseAge reads a number and one of h, d, w, y; months of 31 days without one. What it cannot read is unknown.
+var ageTerm = regexp.MustCompile(`^([0-9.]+)(ms|[smhdwMy]|$)`)
+
+// parseAge reads a duration flag of VictoriaLogs, such as 12M or 1d12h. A bare number counts months of 31 days. It
+// returns 0, meaning unknown, for anything else.
 func parseAge(s string) time.Duration {
-	const day = 24 * time.Hour
-	units := map[string]time.Duration{"h": time.Hour, "d": day, "w": 7 * day, "y": 365 * day, "": 31 * day}
-	number := strings.TrimRight(s, "hdwy")
-	unit, known := units[s[len(number):]]
-	n, err := strconv.ParseFloat(number, 64)
-	if err != nil || !known || n < 0 || n*float64(unit) > float64(1<<62) {
-		return 0
+	units := map[string]time.Duration{
+		"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour,
+		"d": oneDay, "w": 7 * oneDay, "M": 31 * oneDay, "": 31 * oneDay, "y": 365 * oneDay,
 	}
-	return time.Duration(n * float64(unit))
+	var total float64
+	for s != "" {
+		term := ageTerm.FindStringSubmatch(s)
+		if term == nil {
+			return 0
+		}
+		n, err := strconv.ParseFloat(term[1], 64)
+		if total += n * float64(units[term[2]]); err != nil || total > 1<<62 {
+			return 0
+		}
+		s = s[len(term[0]):]
+	}
+	return time.Duration(total)
 }

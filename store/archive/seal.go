@@ -6,14 +6,15 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 )
 
 // sealSource marks the rows that close batches. No query for events asks for it.
@@ -37,6 +38,7 @@ const digestSize = 16
 // A Seal is what the last row of a batch says of the batch, signed. All rows of one are of one day by UTC, as VictoriaLogs
 // forgets them: seals are numbered within a series, and every series is of one day.
 type Seal struct {
+	Version  int       `json:"version,omitempty"`
 	Cluster  string    `json:"cluster"`
 	Batch    string    `json:"batch"`
 	Series   string    `json:"series"` // the day, and what tells it from one of a stream that was lost
@@ -106,6 +108,12 @@ func dayOf(series string) string {
 	return day
 }
 
+// startOf is the midnight at which the day of a series starts.
+func startOf(series string) time.Time {
+	day, _ := time.Parse(time.DateOnly, dayOf(series))
+	return day
+}
+
 // row is the seal's own, filed with the last of its batch.
 func (s *Seal) row(key ed25519.PrivateKey, last time.Time) (r row, digest string) {
 	text := bytes.TrimSpace(marshal(s))
@@ -120,26 +128,6 @@ func (s *Seal) row(key ed25519.PrivateKey, last time.Time) (r row, digest string
 func digestOf(text []byte) string {
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:])
-}
-
-// errNotSigned says that a row is no seal that one of the keys signed.
-var errNotSigned = errors.New("no key that is known signed this seal")
-
-// openSeal reads the seal of a row, if one of the keys signed it.
-func openSeal(r row, keys []ed25519.PublicKey) (*Seal, string, error) {
-	signature, err := base64.StdEncoding.DecodeString(r[fieldSignature])
-	if err != nil {
-		return nil, "", errNotSigned
-	}
-	text := []byte(r[fieldSeal])
-	if !slices.ContainsFunc(keys, func(key ed25519.PublicKey) bool { return ed25519.Verify(key, text, signature) }) {
-		return nil, "", errNotSigned
-	}
-	var s Seal
-	if err := json.Unmarshal(text, &s); err != nil {
-		return nil, "", fmt.Errorf("read a seal: %w", err)
-	}
-	return &s, digestOf(text), nil
 }
 
 // digest is that of what a row says, as it is sent and as VictoriaLogs answers it. The batch is not part of it: the seal
@@ -184,17 +172,26 @@ type entry struct {
 	line      []byte
 }
 
+func newEntry(cluster, identity string, own attribution.Identities, e *event.Event) (entry, error) {
+	r, line, err := encodeClassified(cluster, own, e)
+	if err != nil {
+		return entry{}, err
+	}
+	return entry{identity: identity, namespace: cut(r[fieldNamespace]), at: rowTime(e), digest: r.digest(), line: line}, nil
+}
+
 func (e *entry) day() string { return e.at.Format(time.DateOnly) }
 
 // An envelope is what stands before a batch in the stream of batches, on a line of its own.
 type envelope struct {
-	Batch string    `json:"batch"`
-	Rows  int       `json:"rows"` // the seal's among them
-	First time.Time `json:"first"`
-	Last  time.Time `json:"last"`
-	Key   []byte    `json:"key"` // that the seal was signed with
-	Since time.Time `json:"since"`
-	Heads Heads     `json:"heads"` // once this batch is there
+	Version int       `json:"version,omitempty"`
+	Batch   string    `json:"batch"`
+	Rows    int       `json:"rows"` // the seal's among them
+	First   time.Time `json:"first"`
+	Last    time.Time `json:"last"`
+	Key     []byte    `json:"key"` // that the seal was signed with
+	Since   time.Time `json:"since"`
+	Heads   Heads     `json:"heads"` // once this batch is there
 }
 
 // seal makes a batch of rows of one day: each names it, and their seal comes last, behind what the chain has. The envelope
@@ -202,7 +199,7 @@ type envelope struct {
 func (c *chain) seal(entries []entry) (e envelope, lines [][]byte, err error) {
 	now, day := time.Now().UTC().Truncate(time.Microsecond), entries[0].day()
 	series, before := c.heads.of(day)
-	s := Seal{Cluster: c.cluster, Batch: newID(), Series: series, Number: before.Number + 1, Previous: before.Digest, At: now, Since: c.since, Rows: map[string]Rows{}}
+	s := Seal{Version: sealVersion, Cluster: c.cluster, Batch: newID(), Series: series, Number: before.Number + 1, Previous: before.Digest, At: now, Since: c.since, Rows: map[string]Rows{}}
 	if s.Since.IsZero() {
 		s.Since = now
 	}
@@ -224,7 +221,7 @@ func (c *chain) seal(entries []entry) (e envelope, lines [][]byte, err error) {
 		return e, nil, errTooLong
 	}
 	return envelope{
-		Batch: s.Batch, Rows: len(entries) + 1, First: first, Last: last, Key: c.key.Public().(ed25519.PublicKey), Since: s.Since,
+		Version: sealVersion, Batch: s.Batch, Rows: len(entries) + 1, First: first, Last: last, Key: c.key.Public().(ed25519.PublicKey), Since: s.Since,
 		Heads: c.heads.with(s.Series, Head{s.Number, digest}),
 	}, append(lines, seal), nil
 }

@@ -105,7 +105,9 @@ func TestWhatSomebodyDidToTheArchiveIsNamedByNamespaceAndTime(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, verdict, asked, "VictoriaLogs itself is checked alike")
 
-	at := slices.IndexFunc(whole.rows, func(r row) bool { return r[fieldNamespace] == "tenant-beta" })
+	at := slices.IndexFunc(whole.rows, func(r row) bool {
+		return r[fieldNamespace] == "tenant-beta" && r[fieldTime] > verdict.Last.Format(time.DateOnly) // not where the export starts
+	})
 	victim := whole.rows[at]
 	when, err := readTime(victim, fieldTime)
 	require.NoError(t, err)
@@ -115,7 +117,7 @@ func TestWhatSomebodyDidToTheArchiveIsNamedByNamespaceAndTime(t *testing.T) {
 	}
 	f(func(rows []row) []row { return slices.Delete(rows, at, at+1) }, Difference{Removed, "tenant-beta", when, when, 1})
 	for name := range victim {
-		if name != "_stream" && name != "_stream_id" && name != "log_source" && name != fieldCluster && name != fieldTime && name != fieldBatch && name != fieldNamespace {
+		if name != "_stream_id" && name != "log_source" && name != fieldCluster && name != fieldTime && name != fieldBatch && name != fieldNamespace {
 			f(func(rows []row) []row { rows[at][name] += "x"; return rows }, Difference{Altered, "tenant-beta", when, when, 1})
 		}
 	}
@@ -166,7 +168,8 @@ func TestASealOfAnotherKeySealsNothingAndAKeyOfBeforeStillDoes(t *testing.T) {
 	_, whole := archiveTwoDays(t)
 	mine, _, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)
-	assert.NotEmpty(t, whole.verify(t, mine).Differences)
+	assert.Empty(t, whole.verify(t, mine).Differences)
+	assert.Zero(t, whole.verify(t, mine).Rows)
 	assert.Empty(t, whole.verify(t, mine, testKey.Public().(ed25519.PublicKey)).Differences, "both are valid")
 }
 
@@ -222,7 +225,7 @@ func TestAStreamThatWasMadeAnewBeginsAnotherSeries(t *testing.T) {
 
 func TestAnExportThatIsNoneSaysWhere(t *testing.T) {
 	_, err := VerifyExport(DefaultCluster, io.NewSectionReader(strings.NewReader("{}\nhunter2\n"), 0, 11), later(VerifyOptions{}))
-	require.ErrorContains(t, err, "line 2 of the export")
+	require.ErrorContains(t, err, "row 2 of the export")
 	assert.NotContains(t, err.Error(), "hunter2")
 }
 
@@ -232,7 +235,7 @@ func TestWhoHasTheKeyAndReplacesABatchIsFoundOutByWhatIsKeptElsewhere(t *testing
 	series := slices.Max(slices.Collect(maps.Keys(whole.heads)))
 	verdict := whole.changed(func(rows []row) []row {
 		at := slices.IndexFunc(rows, func(r row) bool { return r[fieldSeries] == series && r[fieldNumber] == "4" })
-		s, _, err := openSeal(rows[at], []ed25519.PublicKey{testKey.Public().(ed25519.PublicKey)})
+		s, err := parseSeal(rows[at])
 		require.NoError(t, err)
 		rows = slices.DeleteFunc(rows, func(r row) bool { return r[fieldBatch] == s.Batch && !isSeal(r) })
 		s.Rows = nil
@@ -258,7 +261,7 @@ func TestADayIsReadInSeveralQuestionsEachRowOnce(t *testing.T) {
 	v.show()
 	for _, together := range []int{1, 7, 1000} {
 		seen := map[string]int{}
-		require.NoError(t, v.archive().day(t.Context(), day, together, func(r row) error { seen[r[fieldEventID]]++; return nil }))
+		require.NoError(t, v.archive().day(t.Context(), day, unbatchedRows, together, func(r row) error { seen[r[fieldEventID]]++; return nil }))
 		assert.Len(t, seen, 101)
 		for _, times := range seen {
 			assert.Equal(t, 1, times)

@@ -1,0 +1,105 @@
+package archive
+
+import (
+	"context"
+	"crypto/ed25519"
+	"strings"
+	"time"
+)
+
+// WithKeys returns a copy of the archive whose queries check signatures against the public keys, if there are any.
+func (a *Archive) WithKeys(keys []ed25519.PublicKey) *Archive {
+	copied := *a
+	if copied.keys = nil; len(keys) > 0 {
+		copied.keys = &keys
+	}
+	return &copied
+}
+
+// records calls handle with each row that the query's filter selects, newest first and with duplicates. signed is true if
+// a seal signed by one of the keys covers the row.
+func (a *Archive) records(ctx context.Context, q Query, keys []ed25519.PublicKey, handle func(r row, signed bool) error) error {
+	a = a.WithKeys(keys)
+	seals := sealCache{archive: a}
+	return a.pages(ctx, q, 1, func(page []*filed) error {
+		for i, r := range page {
+			signed, err := seals.covers(ctx, page[i:])
+			if err == nil {
+				err = handle(r.row, signed)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Seals are fetched for few batches at first, so that the first result comes early. The upper bound keeps a query within
+// VictoriaLogs' default of 16 KiB.
+const firstSealFetch, maxSealFetch = 16, 256
+
+// A sealCache fetches the seals of a query's rows as they are needed.
+type sealCache struct {
+	archive *Archive
+	size    int
+	batches map[batchOnDay]*sealedBatch // nil value: the batch has no valid seal
+}
+
+// batchOnDay includes the day, so that a forged row on another day cannot make a real batch look unsealed.
+type batchOnDay struct {
+	batch string
+	day   time.Time
+}
+
+// batchOf returns false for a row that cannot belong to a batch.
+func batchOf(r *filed) (batchOnDay, bool) {
+	name := r.row[fieldBatch]
+	return batchOnDay{name, r.at.Truncate(oneDay)}, len(name) == idLength && strings.Trim(name, idAlphabet) == ""
+}
+
+// covers reports whether a valid seal covers the first of the rows. The others will be asked about next.
+func (c *sealCache) covers(ctx context.Context, rows []*filed) (bool, error) {
+	key, ok := batchOf(rows[0])
+	if !ok || c.archive.keys == nil {
+		return false, nil
+	}
+	if _, fetched := c.batches[key]; !fetched {
+		if err := c.fetch(ctx, rows); err != nil {
+			return false, err
+		}
+	}
+	if c.batches[key] == nil {
+		return false, nil
+	}
+	found, _ := c.batches[key].find(rows[0].row)
+	return found != nil, nil
+}
+
+// fetch replaces the cache with the seals of the next rows, which are sorted newest first.
+func (c *sealCache) fetch(ctx context.Context, rows []*filed) error {
+	c.size = min(max(4*c.size, firstSealFetch), maxSealFetch)
+	c.batches = map[batchOnDay]*sealedBatch{}
+	var oldest time.Time
+	for _, r := range rows {
+		if key, ok := batchOf(r); ok && len(c.batches) < c.size {
+			c.batches[key], oldest = nil, key.day
+		}
+	}
+	var names []string
+	for key := range c.batches {
+		names = append(names, quote(key.batch))
+	}
+	filter := fieldBatch + ":in(" + strings.Join(names, ",") + ")"
+	return c.archive.scan(ctx, oldest, rows[0].at.Truncate(oneDay).Add(oneDay), sealSource, filter, func(r row) error {
+		if !hasKey(*c.archive.keys, signerOf(r)) {
+			return nil
+		}
+		s, err := parseSeal(r)
+		if err != nil || s.Cluster != c.archive.cluster {
+			return err
+		}
+		c.batches[batchOnDay{s.Batch, startOf(s.Series)}] = newSealedBatch(s, r)
+		return nil
+	})
+}

@@ -1,0 +1,119 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// A Fault is a way in which an archive can differ from what was signed.
+type Fault string
+
+const (
+	Removed  Fault = "Removed"
+	Altered  Fault = "Altered"
+	Inserted Fault = "Inserted"
+	// Contradicting is an unsigned row that says something else about a request than a signed row does.
+	Contradicting Fault = "Contradicting"
+)
+
+// A Difference is what was done to rows of one namespace and one day.
+type Difference struct {
+	Fault     Fault     `json:"fault"`
+	Namespace string    `json:"namespace,omitempty"` // empty: of any
+	First     time.Time `json:"first"`               // the times that the rows are filed under, or those around them
+	Last      time.Time `json:"last"`
+	Rows      int       `json:"rows,omitempty"` // 0: nobody knows
+}
+
+// A Reason says why something could not be verified.
+type Reason string
+
+const (
+	ReasonNothingSigned    Reason = "NothingSigned"
+	ReasonUnknownKey       Reason = "UnknownKey"
+	ReasonRevokedKey       Reason = "RevokedKey"
+	ReasonEarlierKey       Reason = "EarlierKey"
+	ReasonPending          Reason = "Pending"
+	ReasonUnsigned         Reason = "Unsigned"
+	ReasonPartialDay       Reason = "PartialDay"
+	ReasonUnknownRetention Reason = "UnknownRetention"
+	ReasonAddedField       Reason = "AddedField"
+)
+
+// A Doubt is something that could not be verified, but is no evidence of tampering.
+type Doubt struct {
+	Reason  Reason    `json:"reason"`
+	Message string    `json:"message"` // completes "Cannot tell, because"
+	First   time.Time `json:"first,omitzero"`
+	Last    time.Time `json:"last,omitzero"`
+	Rows    int       `json:"rows,omitempty"`
+	// Fatal is true if normal operation does not explain it, so that the verification must not pass.
+	Fatal bool `json:"fatal,omitempty"`
+}
+
+// A Verdict is what became of an archive.
+type Verdict struct {
+	Rows        int          `json:"rows"`          // that are as they were signed
+	Batches     int          `json:"batches"`       // that they came in
+	Since       time.Time    `json:"since"`         // from when on rows are signed; zero: none is
+	Unsigned    int          `json:"unsigned"`      // rows that are older, or another pipeline's
+	First       time.Time    `json:"first"`         // the oldest row
+	Last        time.Time    `json:"last,omitzero"` // the newest signed row
+	Differences []Difference `json:"differences"`
+	Doubts      []Doubt      `json:"doubts,omitempty"`
+}
+
+// A tally merges the differences of one namespace and day, and the doubts with one message.
+type tally struct {
+	differences map[differenceKey]*Difference
+	doubts      map[Doubt]*Doubt
+}
+
+type differenceKey struct {
+	fault          Fault
+	namespace, day string
+}
+
+func (t *tally) report(fault Fault, namespace string, at time.Time, rows int) {
+	key := differenceKey{fault, namespace, at.Format(time.DateOnly)}
+	d := t.differences[key]
+	if d == nil {
+		d = &Difference{Fault: fault, Namespace: namespace, First: at, Last: at}
+		t.differences[key] = d
+	}
+	d.First, d.Last, d.Rows = earliest(d.First, at), latest(d.Last, at), d.Rows+rows
+}
+
+func (t *tally) doubt(kind Doubt, at time.Time, rows int) {
+	d := t.doubts[kind]
+	if d == nil {
+		d = &Doubt{Reason: kind.Reason, Message: kind.Message, Fatal: kind.Fatal, First: at, Last: at}
+		t.doubts[kind] = d
+	}
+	d.First, d.Last, d.Rows = earliest(d.First, at), latest(d.Last, at), d.Rows+rows
+}
+
+func (t *tally) addTo(v *Verdict) {
+	for _, d := range t.differences {
+		v.Differences = append(v.Differences, *d)
+	}
+	slices.SortFunc(v.Differences, func(a, b Difference) int {
+		return cmp.Or(a.First.Compare(b.First), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Fault, b.Fault))
+	})
+	for _, d := range t.doubts {
+		v.Doubts = append(v.Doubts, *d)
+	}
+	slices.SortFunc(v.Doubts, func(a, b Doubt) int { return cmp.Or(a.First.Compare(b.First), cmp.Compare(a.Message, b.Message)) })
+}
+
+// The doubts whose message is fixed.
+var (
+	doubtPending    = Doubt{Reason: ReasonPending, Message: "recent rows or seals may still be on their way to VictoriaLogs"}
+	doubtUnsigned   = Doubt{Reason: ReasonUnsigned, Message: "some changes appear only in unsigned rows, which anyone with insert access can write"}
+	doubtPartialDay = Doubt{Reason: ReasonPartialDay, Message: "the export covers only part of this day: export whole UTC days and pass the first one as --since"}
+	doubtRetention  = Doubt{Reason: ReasonUnknownRetention, Message: "the oldest signed days are gone and VictoriaLogs does not report its retention: pass --since"}
+)
+
+func earliest(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+func latest(a, b time.Time) time.Time   { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

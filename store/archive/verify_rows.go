@@ -1,0 +1,131 @@
+package archive
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// progressRows is the number of rows between two progress reports.
+const progressRows = 10_000
+
+// A rowChecker compares the rows of one source with their seals.
+type rowChecker struct {
+	*checker
+	batches map[string]*checkedBatch // with a trusted seal, by name
+	others  map[string]sealState     // the other batch names that rows carry
+
+	signedEvents, signedRequests hashSet                   // by copyIdentity and requestKey
+	suspects                     map[string][]*unsignedRow // may contradict a signed row; by requestKey
+}
+
+type checkedBatch struct {
+	*sealedBatch
+	link   *link
+	strays map[int64][]string // namespaces of the rows that name the batch and are not in its seal, by microsecond
+}
+
+// A sealState says why a batch has no trusted seal.
+type sealState int
+
+const (
+	sealMissing sealState = iota + 1
+	sealUntrusted
+	sealLate // it arrived during the verification
+)
+
+func (c *checker) checkRows(source rowSource) error {
+	rc := &rowChecker{checker: c, batches: map[string]*checkedBatch{}, others: map[string]sealState{}, suspects: map[string][]*unsignedRow{}}
+	if err := source(sealRows, rc.loadSeal); err != nil {
+		return err
+	}
+	if err := source(batchedRows, rc.checkSealed); err != nil {
+		return err
+	}
+	if err := rc.checkUnsigned(source); err != nil {
+		return err
+	}
+	for _, b := range rc.batches {
+		rc.settle(b)
+	}
+	return nil
+}
+
+func (c *rowChecker) loadSeal(r row) error {
+	l := c.links[digestOf([]byte(r[fieldSeal]))]
+	if l == nil || !l.trusted {
+		return nil
+	}
+	s, err := parseSeal(r)
+	if err != nil {
+		return err
+	}
+	if other := c.batches[s.Batch]; other != nil && other.link != l {
+		c.report(Inserted, "", l.last, 1) // the archiver seals a batch once
+	}
+	c.batches[s.Batch] = &checkedBatch{sealedBatch: newSealedBatch(s, r), link: l}
+	return nil
+}
+
+func (c *rowChecker) checkSealed(r row) error {
+	at, err := readTime(r, fieldTime)
+	if err != nil {
+		return err
+	}
+	b := c.batches[r[fieldBatch]]
+	if b == nil {
+		c.others[r[fieldBatch]] = sealMissing
+		return nil
+	}
+	sealed, extended := b.find(r)
+	if sealed == nil {
+		if b.strays == nil {
+			b.strays = map[int64][]string{}
+		}
+		b.strays[at.UnixMicro()] = append(b.strays[at.UnixMicro()], r[fieldNamespace])
+		return nil
+	}
+	if sealed.seen {
+		return nil // it was sent twice
+	}
+	sealed.seen = true
+	if extended {
+		for name := range b.added {
+			c.doubt(Doubt{Reason: ReasonAddedField, Message: fmt.Sprintf("the field %q was added after signing, probably by a proxy; the signed fields are intact", name)}, at, 1)
+		}
+	}
+	if c.verdict.Rows++; c.verdict.Rows%progressRows == 0 {
+		c.Tell(at.Format(time.DateOnly), c.verdict.Rows)
+	}
+	c.verdict.First, c.verdict.Last = earliest(cmp.Or(c.verdict.First, at), at), latest(c.verdict.Last, at)
+	if e, err := fromRow(r); err == nil {
+		c.signedEvents.add(copyIdentity(e))
+		c.signedRequests.add(requestKey(&e))
+		c.Event(e)
+	}
+	return nil
+}
+
+// settle reports the rows of a batch that are missing or surplus. One of each at the same time is an altered row.
+func (c *rowChecker) settle(b *checkedBatch) {
+	for _, sealed := range b.rows {
+		switch at := time.UnixMicro(sealed.at).UTC(); {
+		case sealed.seen:
+		case len(b.strays[sealed.at]) > 0:
+			b.strays[sealed.at] = b.strays[sealed.at][1:]
+			c.report(Altered, *sealed.namespace, at, 1)
+		case at.Before(c.exportStart()) && !b.link.last.Before(c.exportStart()):
+			c.cutSeries[b.link.series] = true
+			c.doubt(doubtPartialDay, c.exportStart(), 0)
+		case c.isPending(b.link.series, b.link.number, b.link.sealedAt):
+			c.doubt(doubtPending, at, 1)
+		default:
+			c.report(Removed, *sealed.namespace, at, 1)
+		}
+	}
+	for at, namespaces := range b.strays {
+		for _, namespace := range namespaces {
+			c.report(Inserted, namespace, time.UnixMicro(at).UTC(), 1)
+		}
+	}
+}

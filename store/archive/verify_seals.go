@@ -1,0 +1,202 @@
+package archive
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// arriving is how long a batch may take until all of it is visible, and its key is recorded.
+	arriving = time.Minute
+	// installing is how long a new installation may have signed nothing.
+	installing = 10 * time.Minute
+)
+
+// A link is a seal without its row digests.
+type link struct {
+	series, digest, previous string
+	number, rows             int
+	sealedAt, since          time.Time
+	first, last              time.Time // of its rows
+	heads                    Heads
+	key                      ed25519.PublicKey
+
+	trusted  bool // a trusted key signed it, or a chain of digests leads to it from something trusted
+	recorded bool // a chain of digests leads to it from VerifyOptions.Heads
+}
+
+func (c *checker) trusts(key ed25519.PublicKey) bool {
+	return hasKey(c.Keys, key) && !hasKey(c.Revoked, key)
+}
+
+func (c *checker) addSeal(r row) error {
+	at, err := readTime(r, fieldTime)
+	if err != nil {
+		return err
+	}
+	key := signerOf(r)
+	s, err := parseSeal(r)
+	if err != nil && c.trusts(key) {
+		return err
+	}
+	if key == nil || err != nil || s.Cluster != c.cluster {
+		c.report(Inserted, "", at, 1)
+		return nil
+	}
+	l := &link{
+		series: s.Series, digest: digestOf([]byte(r[fieldSeal])), previous: s.Previous, number: s.Number,
+		sealedAt: s.At, since: s.Since, first: at, last: at, heads: s.Heads, key: key, trusted: c.trusts(key),
+	}
+	for _, rows := range s.Rows {
+		for _, at := range rows.Times {
+			l.first, l.rows = earliest(l.first, time.UnixMicro(at).UTC()), l.rows+1
+		}
+	}
+	if !hasOwnStream(r) || r[fieldBatch] != s.Batch || !at.Truncate(oneDay).Equal(startOf(s.Series)) {
+		c.report(Altered, "", at, 1) // queries would not find this seal
+	}
+	if l.trusted || c.links[l.digest] == nil {
+		c.links[l.digest] = l
+	}
+	return nil
+}
+
+// extendTrust follows the digests by which seals name their predecessors. That is how seals from before a key leaked
+// stay valid, while nobody can add one with that key.
+func (c *checker) extendTrust() {
+	for _, head := range c.Heads {
+		for l := c.links[head.Digest]; l != nil && !l.recorded; l = c.links[l.previous] {
+			l.recorded, l.trusted = true, l.trusted || hasKey(c.Revoked, l.key)
+		}
+	}
+	var queue []*link
+	for _, l := range c.links {
+		if l.trusted {
+			queue = append(queue, l)
+		}
+	}
+	confirm := func(digest string) {
+		if l := c.links[digest]; l != nil && !l.trusted {
+			l.trusted, queue = true, append(queue, l)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		l := queue[0]
+		c.verdict.Batches++
+		c.verdict.Since = earliest(cmp.Or(c.verdict.Since, l.since), l.since)
+		confirm(l.previous)
+		for series, head := range l.heads {
+			if confirm(head.Digest); head.Number > c.expect[series].Number {
+				c.expect[series] = head
+			}
+		}
+		l.heads = nil
+	}
+}
+
+// isPending reports whether the archiver may still be delivering a batch that was sealed no later than sealedAt. The
+// recorded heads name only batches that it has read back.
+func (c *checker) isPending(series string, number int, sealedAt time.Time) bool {
+	patience := arriving
+	if !c.RecordedSince.IsZero() {
+		patience = defaultPatience
+	}
+	return number > c.Heads[series].Number && c.Now.Sub(sealedAt) < patience
+}
+
+// exportStart is the time from which an export must be complete. It is zero if VictoriaLogs is queried directly.
+func (c *checker) exportStart() time.Time {
+	if !c.export {
+		return time.Time{}
+	}
+	return earliest(c.verdict.First, cmp.Or(c.Kept, c.verdict.First))
+}
+
+// checkChains reports missing and replaced seals.
+func (c *checker) checkChains() {
+	chains := map[string][]*link{}
+	for _, l := range c.links {
+		if l.trusted || l.recorded {
+			chains[l.series] = append(chains[l.series], l)
+		}
+	}
+	for series, links := range chains {
+		c.checkChain(series, links)
+	}
+	kept := cmp.Or(c.Kept, c.verdict.First).Truncate(oneDay)
+	for series, head := range c.expect {
+		switch day := startOf(series); {
+		case head.Number == 0 || chains[series] != nil || day.Before(c.exportStart()):
+		case !day.Before(kept):
+			c.report(Removed, "", day, 0)
+			c.report(Removed, "", day.Add(oneDay-time.Microsecond), 0)
+		case c.Kept.IsZero() && !c.export:
+			c.doubt(doubtRetention, day, 0)
+		}
+	}
+}
+
+func (c *checker) checkChain(series string, links []*link) {
+	slices.SortFunc(links, func(a, b *link) int { return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.digest, b.digest)) })
+	day, head := startOf(series), c.expect[series]
+	// Seals are not numbered in the order of their rows' times, so any seal may lie before a cut through their day.
+	cut := day.Before(c.exportStart()) && (c.cutSeries[series] || links[0].number > 1 || links[0].since.Before(day))
+	before := &link{last: day}
+	for _, l := range links {
+		missing := l.number > before.number+1
+		replaced := l.number == head.Number && l.digest != head.Digest || !missing && l.previous != before.digest
+		switch {
+		case !missing && !replaced:
+		case !replaced && cut:
+			c.doubt(doubtPartialDay, c.exportStart(), 0)
+		case !replaced && c.isPending(series, before.number+1, l.sealedAt):
+			c.doubt(doubtPending, l.first, 0)
+		default:
+			c.report(Removed, "", before.last, 0)
+			c.report(Removed, "", l.first, 0)
+		}
+		before = l
+	}
+	switch {
+	case head.Number <= before.number:
+	case cut:
+		c.doubt(doubtPartialDay, c.exportStart(), 0)
+	case c.Now.Sub(before.sealedAt) < arriving && c.isPending(series, before.number+1, before.sealedAt):
+		c.doubt(doubtPending, before.last, 0)
+	default:
+		c.report(Removed, "", before.last, 0)
+	}
+}
+
+// checkKeys explains the seals that are not trusted. Their rows count as unsigned.
+func (c *checker) checkKeys() {
+	starting := c.Now.Sub(c.RecordedSince) < installing
+	for _, l := range c.links {
+		if l.trusted {
+			continue
+		}
+		key := EncodePublicKey(l.key)
+		d := Doubt{Reason: ReasonUnknownKey, Fatal: true, Message: "rows are signed by the unknown key " + key + ": if it is yours, add it with --public-key"}
+		switch {
+		case hasKey(c.Revoked, l.key):
+			d.Reason, d.Message = ReasonRevokedKey, "rows are signed by the revoked key "+key+", and nothing confirms that mintlog wrote them"
+		case c.Now.Sub(l.sealedAt).Abs() < arriving:
+			d, starting = Doubt{Reason: ReasonPending, Message: "the key " + key + " is new and may not be recorded yet"}, true
+		case l.last.Before(latest(c.RecordedSince, c.verdict.Since)):
+			d = Doubt{Reason: ReasonEarlierKey, Message: "rows from before this installation are signed by the unknown key " + key + ": if it was yours, add it with --public-key"}
+		}
+		c.doubt(d, l.first, l.rows)
+		c.doubt(d, l.last, 0)
+	}
+	switch {
+	case c.verdict.Batches > 0:
+	case starting && !c.RecordedSince.IsZero() && len(c.Heads) == 0:
+		c.doubt(Doubt{Reason: ReasonPending, Message: "this installation has not recorded any seals yet"}, time.Time{}, 0)
+	default:
+		message := fmt.Sprintf("none of the keys signed anything for cluster %q: check --cluster and --public-key", c.cluster)
+		c.doubt(Doubt{Reason: ReasonNothingSigned, Fatal: true, Message: message}, time.Time{}, 0)
+	}
+}
