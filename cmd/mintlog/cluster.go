@@ -15,30 +15,38 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // OIDC kubeconfigs
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/pager"
 
+	"github.com/mintlog/mintlog/cmd/internal/suggest"
+	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 // clusterFlags say which Kubernetes to talk to, and as whom, as kubectl's do.
 type clusterFlags struct {
 	kubeconfig, context string
-	person              bool // whose own kubeconfig is taken where none is given
+	person              bool                 // whose own kubeconfig is taken where none is given
+	identities          enrolment.Identities // from deprecated flags
+	flags               *pflag.FlagSet
 }
 
 // bind adds the flag of a part, which has an identity of its own.
 func (f *clusterFlags) bind(flags *pflag.FlagSet) {
-	flags.Var(text{&f.kubeconfig, isFile}, "kubeconfig", "kubeconfig to talk to kube-apiserver with; default: the pod's ServiceAccount")
+	flags.Var(text{&f.kubeconfig, isFile}, "kubeconfig", "path to a kubeconfig file; default: the pod's ServiceAccount")
 }
 
 // bindPerson adds those of a command that has the rights of whoever runs it.
 func (f *clusterFlags) bindPerson(flags *pflag.FlagSet) {
-	f.person = true
-	flags.StringVar(&f.kubeconfig, "kubeconfig", "", "your kubeconfig; default: $KUBECONFIG, or ~/.kube/config")
-	flags.StringVar(&f.context, "context", "", "context in it")
+	f.person, f.flags = true, flags
+	flags.StringVar(&f.kubeconfig, "kubeconfig", "", "path to the kubeconfig file; default: $KUBECONFIG, or ~/.kube/config")
+	flags.StringVar(&f.context, "context", "", "kubeconfig context to use")
 }
+
+// arguments repeats --context and --kubeconfig for a suggested command, each preceded by a space.
+func (f *clusterFlags) arguments() string { return suggest.Flags(f.flags) }
 
 // A cluster is Kubernetes as somebody may use it.
 type cluster struct {
@@ -57,7 +65,7 @@ func (f *clusterFlags) connect(name string) (*cluster, error) {
 	rules.ExplicitPath = f.kubeconfig
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: f.context}).ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
-		return nil, errors.New("no kubeconfig names a cluster: give --kubeconfig or set KUBECONFIG")
+		return nil, errors.New("no cluster is configured: give --kubeconfig or set KUBECONFIG")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--kubeconfig: %w", err)

@@ -36,7 +36,7 @@ func (c *cluster) installation(ctx context.Context) (*installation, error) {
 	services := c.objects.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"})
 	service, err := services.Get(ctx, v1alpha1.SchemeGroupVersion.Version+"."+v1alpha1.GroupName, metav1.GetOptions{})
 	if err != nil {
-		return i, fmt.Errorf("look where mintlog runs: %w", err)
+		return i, fmt.Errorf("find the mintlog installation: %w", err)
 	}
 	i.cluster = c
 	i.namespace, _, _ = unstructured.NestedString(service.Object, "spec", "service", "namespace")
