@@ -1,53 +1,74 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"net/url"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
 // archiveFlags say where VictoriaLogs is, and what of it is this cluster's.
 type archiveFlags struct {
-	url, cluster string
-	flags        *pflag.FlagSet
+	url, cluster, tenant string
+	access               archive.Access
+	flags                *pflag.FlagSet
 }
 
 func (f *archiveFlags) bind(flags *pflag.FlagSet) {
 	f.flags = flags
-	flags.StringVar(&f.url, "victorialogs", os.Getenv("MINTLOG_VICTORIALOGS"), "URL of VictoriaLogs; default: $MINTLOG_VICTORIALOGS")
-	flags.Lookup("victorialogs").DefValue = "" // help would show it, with the password that may stand in it
-	flags.StringVar(&f.cluster, "cluster", archive.DefaultCluster, "name of this cluster in VictoriaLogs, which may hold several: the field cluster of each row")
+	withEnvironment := func(value *string, name, usage string) {
+		variable := "MINTLOG_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+		flags.StringVar(value, name, os.Getenv(variable), usage+"; default: $"+variable)
+		flags.Lookup(name).DefValue = "" // help would show it, and a URL may contain a password
+	}
+	withEnvironment(&f.url, "victorialogs", "URL of VictoriaLogs")
+	withEnvironment(&f.tenant, "victorialogs-tenant", "VictoriaLogs tenant, as ACCOUNT or ACCOUNT:PROJECT")
+	withEnvironment(&f.access.BearerTokenFile, "victorialogs-bearer-token-file", "file with a bearer token for VictoriaLogs")
+	withEnvironment(&f.access.Username, "victorialogs-username", "basic auth username for VictoriaLogs")
+	withEnvironment(&f.access.PasswordFile, "victorialogs-password-file", "file with the basic auth password for VictoriaLogs")
+	flags.StringVar(&f.cluster, "cluster", archive.DefaultCluster, "name of this cluster in the cluster field of VictoriaLogs rows")
 }
 
-// validate shows nothing of the URL: a password may stand in it.
+// validate quotes no value: the URL may contain a password, and a token may have been given in place of its file.
 func (f *archiveFlags) validate() error {
 	u, err := url.Parse(f.url)
+	_, tenantErr := archive.ParseTenant(f.tenant)
 	return errors.Join(
-		unless(f.url == "" || err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https"), "--victorialogs: it is a URL like http://victoria-logs:9428"),
-		unless(f.cluster != "" && len(f.cluster) <= 253, "--cluster: it is a name of 1 to 253 characters"),
+		unless(f.url == "" || err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https"), "--victorialogs: must be a URL such as http://victoria-logs:9428"),
+		unless(f.cluster != "" && len(f.cluster) <= 253, "--cluster: must be 1 to 253 characters long"),
+		unless(tenantErr == nil, fmt.Sprint("--victorialogs-tenant: ", tenantErr)),
+		unless(isFile(f.access.BearerTokenFile) == nil, "--victorialogs-bearer-token-file: must be a readable file"),
+		unless(isFile(f.access.PasswordFile) == nil, "--victorialogs-password-file: must be a readable file"),
+		unless((f.access.Username == "") == (f.access.PasswordFile == ""), "--victorialogs-username and --victorialogs-password-file must be used together"),
+		unless(f.access.BearerTokenFile == "" || f.access.Username == "", "--victorialogs-bearer-token-file cannot be combined with --victorialogs-username"),
 	)
 }
 
 func (f *archiveFlags) open() (*archive.Archive, error) {
 	if f.url == "" {
-		return nil, errors.New("--victorialogs is needed: it has the older changes")
+		return nil, errors.New("--victorialogs is required")
 	}
-	return archive.New(f.url, f.cluster, nil), f.validate()
+	f.access.Tenant, _ = archive.ParseTenant(f.tenant) // validate reports the error
+	return archive.New(f.url, f.cluster, nil).WithAccess(f.access), f.validate()
 }
 
-// openOf is the archive of an installation, whose chart says what its cluster is called there.
+// openOf is the archive of an installation, whose chart sets the cluster name and the tenant.
 func (f *archiveFlags) openOf(i *installation) (*archive.Archive, error) {
 	if name := i.told["--cluster"]; name != "" && !f.flags.Changed("cluster") {
 		f.cluster = name
 	}
+	f.tenant = cmp.Or(f.tenant, i.told["--victorialogs-tenant"])
 	return f.open()
 }
 
@@ -55,10 +76,10 @@ func archiveCommand() *cobra.Command {
 	where, archive, keyFile := &natsFlags{}, &archiveFlags{}, ""
 	c := running(&cobra.Command{
 		Use:   "archive",
-		Short: "Fill VictoriaLogs from the stream",
-		Long: `archive writes every event to VictoriaLogs, and signs what it writes: "mintlog
-verify" finds what was changed there. While VictoriaLogs is down, events wait in
-the stream. It needs --nats, --victorialogs and --key-file.`,
+		Short: "Sign events from the stream and store them in VictoriaLogs",
+		Long: `archive writes every event to VictoriaLogs in signed batches, which "mintlog
+verify" checks. While VictoriaLogs is down, events wait in the stream. It
+requires --nats and --victorialogs.`,
 		Example: `  mintlog archive --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --key-file archive.key`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		s, err := where.open(ctx, p)
@@ -67,7 +88,11 @@ the stream. It needs --nats, --victorialogs and --key-file.`,
 		}
 		return archive.parts(p, s, keyFile)
 	}, where, archive)
-	c.Flags().StringVar(&keyFile, "key-file", "", "file with the private key that signs what goes to VictoriaLogs; it is made if it is not there")
+	c.Flags().StringVar(&keyFile, "key-file", "", "file with the private signing key, created if missing; default: a new key at each start")
+	own := c.Flags().StringSlice("own-user", nil, "usernames of mintlog's components, so that archived rows say which writes are mintlog's")
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		return unless(len(*own) > 0 || !c.Flags().Changed("own-user"), "--own-user: must not be empty")
+	}
 	return c
 }
 
@@ -76,23 +101,30 @@ func (f *archiveFlags) parts(p runtime, s *stream.Stream, keyFile string) ([]par
 	if err != nil {
 		return nil, err
 	}
-	if keyFile == "" {
-		return nil, errors.New("--key-file is needed: it signs what goes to VictoriaLogs")
-	}
-	key, err := archive.OpenKey(keyFile)
+	key, err := signingKey(p, keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("--key-file: %w", err)
 	}
+	own, _ := f.flags.GetStringSlice("own-user") // "all" shares this flag with the projector
 	archiver := archive.NewArchiver(archive.ArchiverOptions{
-		Archive: archived, Stream: s, Key: key, Log: p.log.With("part", "archiver"), Registerer: p.registry,
+		Archive: archived, Stream: s, Key: key, Own: attribution.Components(own), Log: p.log.With("part", "archiver"), Registerer: p.registry,
 	})
 	return []part{archiver.Run}, nil
+}
+
+func signingKey(p runtime, keyFile string) (ed25519.PrivateKey, error) {
+	if keyFile != "" {
+		return archive.OpenKey(keyFile)
+	}
+	public, private, err := ed25519.GenerateKey(nil)
+	p.log.Warn("signing with a temporary key; set --key-file to keep one key across restarts", "publicKey", archive.EncodePublicKey(public))
+	return private, err
 }
 
 // unarchived takes out of the stream what it keeps for an archive that there is not: the stream would fill up, and stop.
 func unarchived(s *stream.Stream) []part {
 	var parts []part
-	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverIntents, stream.ArchiverAttempts} {
+	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents, stream.ArchiverAttempts} {
 		parts = append(parts, func(ctx context.Context) error {
 			return s.Consume(ctx, consumer, func(m *stream.Message) { _ = m.Ack() }) // it comes again otherwise
 		})
