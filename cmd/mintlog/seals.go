@@ -2,102 +2,93 @@ package main
 
 import (
 	"context"
+	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 
+	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
-// sealsRecord is the ConfigMap with the newest seal of each day, the public keys, and the gaps of the audit log. The projector
-// keeps it, so that who can change VictoriaLogs, or is the archiver, cannot make all that there was forgotten.
-const sealsRecord = "mintlog-seals"
-
-// Keys of that ConfigMap.
-const (
-	sealsKey      = "seals.json"
-	publicKeysKey = "public-keys"
-	gapsKey       = "gaps.json"
-)
-
-// sealsInterval is how often it is looked whether there are newer ones.
-const sealsInterval = 30 * time.Second
-
-// recordSeals is a part that keeps the ConfigMap up to date.
-func recordSeals(p runtime, s *stream.Stream, records corev1client.ConfigMapInterface) part {
-	return func(ctx context.Context) error {
-		for reported := ""; ctx.Err() == nil; {
-			err := recordNewest(ctx, s, records)
-			if err != nil && ctx.Err() == nil && err.Error() != reported {
-				reported = err.Error()
-				p.log.Warn("keeping the newest signatures of what is archived", "configmap", sealsRecord, "error", err)
-			}
-			select {
-			case <-time.After(sealsInterval):
-			case <-ctx.Done():
-			}
-		}
-		return nil
-	}
+// recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold ...func(context.Context, string, string) error) part {
+	refold = append(refold, func(context.Context, string, string) error { return errors.ErrUnsupported })
+	return (&seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold[0], Log: p.log}).Run
 }
 
-func recordNewest(ctx context.Context, s *stream.Stream, records corev1client.ConfigMapInterface) error {
-	heads, key, err := archive.NewestSeals(ctx, s)
-	if err != nil && !errors.Is(err, stream.ErrNotFound) {
-		return err
+// seals reads the mintlog-seals ConfigMap.
+func (i *installation) seals(ctx context.Context) (*seals.Record, error) {
+	if i.cluster == nil {
+		return nil, errors.New("the cluster is not reachable")
 	}
-	record, err := records.Get(ctx, sealsRecord, metav1.GetOptions{})
+	ctx, cancel := context.WithTimeout(ctx, kubernetesTimeout)
+	defer cancel()
+	return seals.Read(ctx, i.client.CoreV1().ConfigMaps(i.namespace))
+}
+
+// keyFlags select the keys that signatures are checked against.
+type keyFlags struct{ public, revoked keyList }
+
+func (f *keyFlags) bind(flags *pflag.FlagSet) {
+	flags.Var(&f.public, "public-key", "public signing keys, separated by commas or white space; default: those in the "+seals.ConfigMapName+" ConfigMap")
+	flags.Var(&f.revoked, "revoked-key", "public keys whose private key has leaked, in addition to those revoked in the cluster")
+}
+
+// load returns the installation's record with the flags applied. If that cannot be read, it returns the error together
+// with a record that holds the flags' keys only.
+func (f *keyFlags) load(ctx context.Context, mintlog *installation) (*seals.Record, error) {
+	record, err := mintlog.seals(ctx)
 	if err != nil {
-		return err
+		record = &seals.Record{}
 	}
-	gaps, gapsErr := knownGapsOf(ctx, s, record) // without them the seals are kept all the same
-	known := archive.Heads{}
-	if err := readRecord(record, sealsKey, &known); err != nil {
-		return err
+	if len(f.public) > 0 {
+		record.Keys = f.public
 	}
-	keys := strings.Fields(record.Data[publicKeysKey])
-	if encoded := archive.EncodePublicKey(key); key != nil && !slices.Contains(keys, encoded) {
-		keys = append(keys, encoded)
-	}
-	data := map[string]string{publicKeysKey: strings.Join(keys, "\n")}
-	for name, value := range map[string]any{sealsKey: known.Join(heads), gapsKey: gaps} {
-		text, err := json.Marshal(value)
-		if err != nil {
-			return fmt.Errorf("encode %s: %w", name, err)
-		}
-		data[name] = string(text)
-	}
-	if maps.Equal(data, record.Data) {
-		return gapsErr
-	}
-	record.Data = data
-	_, err = records.Update(ctx, record, metav1.UpdateOptions{})
-	return errors.Join(gapsErr, err)
+	record.Revoked = append(record.Revoked, f.revoked...)
+	return record, err
 }
 
-// knownGapsOf are the stream's gaps. One that was made anew is given those of the record; where it cannot be asked they stay.
-func knownGapsOf(ctx context.Context, s *stream.Stream, record *corev1.ConfigMap) ([]gap.Gap, error) {
-	var recorded []gap.Gap
-	if err := errors.Join(readRecord(record, gapsKey, &recorded), s.RestoreGaps(ctx, recorded)); err != nil {
-		return recorded, err
-	}
-	gaps, err := s.Gaps(ctx)
-	if err != nil {
-		return recorded, err
-	}
-	return gaps, nil
+// A keyList is a repeatable flag for public keys.
+type keyList []ed25519.PublicKey
+
+func (l *keyList) Set(given string) error {
+	keys, err := archive.ParsePublicKeys(given)
+	*l = append(*l, keys...)
+	return err
 }
+
+func (l *keyList) String() string {
+	var encoded []string
+	for _, key := range *l {
+		encoded = append(encoded, archive.EncodePublicKey(key))
+	}
+	return strings.Join(encoded, ",")
+}
+
+func (l *keyList) Type() string { return "strings" }
+
+// describeGap is "SOURCE from TIME until TIME (REASON)", safe for a terminal.
+func describeGap(g gap.Gap) string { return gapExtent(g) + " (" + printable.Escape(g.Reason) + ")" }
+
+func gapExtent(g gap.Gap) string {
+	if g.From.IsZero() {
+		return printable.Name(g.Source) + " until " + utc(g.End())
+	}
+	return printable.Name(g.Source) + " from " + utc(g.From) + " until " + utc(g.End())
+}
+
+const sealsRecord, gapsKey = seals.ConfigMapName, "gaps.json"
 
 // record is that ConfigMap; an empty one where there is none.
 func (i *installation) record(ctx context.Context) (*corev1.ConfigMap, error) {

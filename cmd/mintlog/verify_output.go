@@ -1,0 +1,110 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/projector/verify"
+	"github.com/mintlog/mintlog/store/history"
+)
+
+var verifyConclusions = map[verify.Result]string{
+	verify.Intact:       "intact",
+	verify.Inconclusive: "cannot tell for the items above; no evidence of tampering",
+	verify.Tampered:     "tampered",
+}
+
+func printVerifyReport(out io.Writer, r *verify.Report) error {
+	if r.Log.Rows > 0 {
+		fmt.Fprintf(out, "Checked %s to %s: %d rows match their signatures.\n", utc(r.Log.First), utc(r.Log.Last), r.Log.Rows)
+		fmt.Fprintf(out, "Signing began at %s.\n", utc(r.Log.Since))
+	}
+	if r.Log.Unsigned > 0 {
+		fmt.Fprintf(out, "%d rows have no trusted signature.\n", r.Log.Unsigned)
+	}
+	if r.Accounts > 0 && len(r.Histories)+len(r.Unverified) == 0 {
+		fmt.Fprintf(out, "The histories of all %d accounts match the log.\n", r.Accounts)
+	}
+	if r.Result == verify.Intact {
+		fmt.Fprintln(out, "Nothing was removed, altered or inserted.")
+	}
+	for _, rows := range [][][]string{differenceRows(r), historyRows(r)} {
+		if len(rows) == 1 {
+			continue
+		}
+		fmt.Fprintln(out)
+		if err := printable.WriteTable(out, rows); err != nil {
+			return err
+		}
+	}
+	if reasons := inconclusiveReasons(r); len(reasons) > 0 {
+		fmt.Fprintf(out, "\nCannot tell, because:\n- %s\n", strings.Join(reasons, "\n- "))
+	}
+	_, err := fmt.Fprintf(out, "\nResult: %s\n", verifyConclusions[r.Result])
+	return err
+}
+
+func differenceRows(r *verify.Report) [][]string {
+	rows := [][]string{{"IN THE LOG", "NAMESPACE", "FROM", "UNTIL", "ROWS"}}
+	for _, d := range r.Log.Differences {
+		namespace, count := "any", "unknown"
+		if d.Namespace != "" {
+			namespace = printable.Word(d.Namespace)
+		}
+		if d.Rows > 0 {
+			count = fmt.Sprint(d.Rows)
+		}
+		rows = append(rows, []string{strings.ToLower(string(d.Fault)), namespace, utc(d.First), utc(d.Last), count})
+	}
+	return rows
+}
+
+func historyRows(r *verify.Report) [][]string {
+	rows := [][]string{{"HISTORY", "SHOWS", "THE LOG SAYS"}}
+	for _, h := range r.Histories {
+		shown, says := contrast(h.Shown, h.Rebuilt)
+		rows = append(rows, []string{printable.Word(h.Namespace) + "/" + printable.Word(h.Credential), shown, says})
+	}
+	return rows
+}
+
+func inconclusiveReasons(r *verify.Report) (reasons []string) {
+	for _, d := range r.Log.Doubts {
+		reason := printable.Escape(d.Message)
+		switch {
+		case d.Rows > 0:
+			reason += fmt.Sprintf(" (%d rows, %s to %s)", d.Rows, utc(d.First), utc(d.Last))
+		case !d.First.IsZero():
+			reason += fmt.Sprintf(" (from %s)", utc(d.First))
+		}
+		reasons = append(reasons, reason)
+	}
+	for _, g := range r.Gaps {
+		reasons = append(reasons, "there is an open gap in "+describeGap(g))
+	}
+	for _, u := range r.Unverified {
+		reasons = append(reasons, printable.Word(u.Namespace)+"/"+printable.Word(u.Credential)+": "+u.Message)
+	}
+	return reasons
+}
+
+// contrast is the newest change of which two histories say something else.
+func contrast(shown, made history.History) (string, string) {
+	say := func(h history.History, revision int64) string {
+		for _, e := range h.Entries {
+			if e.Revision == revision {
+				return printable.Actor(e.By, e.ImpersonatedBy)
+			}
+		}
+		return "nobody"
+	}
+	for _, e := range slices.Concat(shown.Entries, made.Entries) {
+		if a, b := say(shown, e.Revision), say(made, e.Revision); a != b {
+			return fmt.Sprintf("revision %d: %s", e.Revision, a), b
+		}
+	}
+	return "other responses or findings", "see -o json"
+}

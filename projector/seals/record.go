@@ -1,0 +1,112 @@
+// Package seals maintains the mintlog-seals ConfigMap, which holds the newest seal of each day, the public keys and the
+// gaps in the audit log. The projector writes it, so neither the archiver nor VictoriaLogs can erase what was signed.
+package seals
+
+import (
+	"context"
+	"crypto/ed25519"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// ConfigMapName is the name of the ConfigMap in mintlog's namespace.
+const ConfigMapName = "mintlog-seals"
+
+// RevokedKeysAnnotation lists leaked public keys. It is an annotation because the admission policy reserves the data for
+// the projector.
+const RevokedKeysAnnotation = "credentials.cozystack.io/revoked-keys"
+
+const (
+	headsKey      = "seals.json"
+	publicKeysKey = "public-keys"
+	gapsKey       = "gaps.json"
+	versionKey    = "version"
+
+	version = "1" // also the format of a ConfigMap without versionKey
+)
+
+// A Record is the content of the ConfigMap.
+type Record struct {
+	Created time.Time // zero if the ConfigMap does not exist
+	Heads   archive.Heads
+	Keys    []ed25519.PublicKey
+	Revoked []ed25519.PublicKey
+	Gaps    []gap.Gap
+	HasGaps bool // the projector has written the list of gaps, which may be empty
+}
+
+// Read returns the record. It is empty if the ConfigMap does not exist.
+func Read(ctx context.Context, configMaps corev1client.ConfigMapInterface) (*Record, error) {
+	configMap, err := configMaps.Get(ctx, ConfigMapName, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return &Record{}, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the %s ConfigMap: %w", ConfigMapName, err)
+	}
+	r, err := decode(configMap)
+	if err != nil {
+		return nil, err
+	}
+	if r.Revoked, err = archive.ParsePublicKeys(configMap.Annotations[RevokedKeysAnnotation]); err != nil {
+		return nil, fmt.Errorf("annotation %s of the %s ConfigMap: %w", RevokedKeysAnnotation, ConfigMapName, err)
+	}
+	return r, nil
+}
+
+func decode(configMap *corev1.ConfigMap) (*Record, error) {
+	if v, ok := configMap.Data[versionKey]; ok && v != version {
+		return nil, fmt.Errorf("the %s ConfigMap has format %q: %w", ConfigMapName, v, archive.ErrNewerFormat)
+	}
+	keys, err := archive.ParsePublicKeys(configMap.Data[publicKeysKey])
+	r := &Record{Created: configMap.CreationTimestamp.Time, Heads: archive.Heads{}, Keys: keys, HasGaps: configMap.Data[gapsKey] != ""}
+	for key, into := range map[string]any{headsKey: &r.Heads, gapsKey: &r.Gaps} {
+		if text, ok := configMap.Data[key]; ok {
+			err = errors.Join(err, json.Unmarshal([]byte(text), into))
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the %s ConfigMap is invalid: %w", ConfigMapName, err)
+	}
+	return r, nil
+}
+
+func (r *Record) encode() (map[string]string, error) {
+	var keys []string
+	for _, key := range r.Keys {
+		keys = append(keys, archive.EncodePublicKey(key))
+	}
+	heads, headsErr := json.Marshal(r.Heads)
+	gaps, gapsErr := json.Marshal(r.Gaps)
+	data := map[string]string{versionKey: version, publicKeysKey: strings.Join(keys, "\n"), headsKey: string(heads), gapsKey: string(gaps)}
+	return data, errors.Join(headsErr, gapsErr)
+}
+
+// TrustedKeys returns the keys that are not revoked.
+func (r *Record) TrustedKeys() []ed25519.PublicKey {
+	return slices.DeleteFunc(slices.Clone(r.Keys), func(key ed25519.PublicKey) bool { return contains(r.Revoked, key) })
+}
+
+func contains(keys []ed25519.PublicKey, key ed25519.PublicKey) bool {
+	return slices.ContainsFunc(keys, func(k ed25519.PublicKey) bool { return k.Equal(key) })
+}
+
+// OpenGaps returns the open gaps that may hide requests received in [start, end). A zero time is an open end.
+func (r *Record) OpenGaps(start, end time.Time) []gap.Gap {
+	return slices.DeleteFunc(slices.Clone(r.Gaps), func(g gap.Gap) bool {
+		from, until := g.Window()
+		return !g.Open() || until.Before(start) || !end.IsZero() && !from.Before(end)
+	})
+}

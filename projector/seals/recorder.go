@@ -1,0 +1,102 @@
+package seals
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"log/slog"
+	"maps"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+// interval is short because rows signed with a new key count as unsigned until the key is recorded.
+const interval = 5 * time.Second
+
+// A Recorder copies the newest seals, the public keys and the gaps from the stream to the ConfigMap, and serves repair
+// requests. Several may run at once.
+type Recorder struct {
+	Stream     *stream.Stream
+	ConfigMaps corev1client.ConfigMapInterface
+	// Refold rewrites one account's history from the stored evidence.
+	Refold func(ctx context.Context, namespace, credential string) error
+	Log    *slog.Logger
+}
+
+// Run reconciles the ConfigMap until ctx is done.
+func (r *Recorder) Run(ctx context.Context) error {
+	reported := ""
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		switch err := r.reconcile(ctx); {
+		case err == nil:
+			reported = ""
+		case ctx.Err() == nil && !apierrors.IsConflict(err) && err.Error() != reported:
+			reported = err.Error()
+			r.Log.Warn("recording the newest seals", "configmap", ConfigMapName, "error", err)
+		}
+	}, interval)
+	return nil
+}
+
+func (r *Recorder) reconcile(ctx context.Context) error {
+	configMap, err := r.ConfigMaps.Get(ctx, ConfigMapName, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.record(ctx, configMap), r.repair(ctx, configMap.Annotations[repairAnnotation]))
+}
+
+func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) error {
+	record, err := decode(configMap)
+	if err != nil {
+		return err
+	}
+	if err := r.addSeals(ctx, record); err != nil {
+		return err
+	}
+	gapsErr := r.syncGaps(ctx, record) // the seals are recorded even if this fails
+	data, err := record.encode()
+	if err == nil && !maps.Equal(data, configMap.Data) {
+		configMap.Data = data
+		_, err = r.ConfigMaps.Update(ctx, configMap, metav1.UpdateOptions{})
+	}
+	return errors.Join(gapsErr, err)
+}
+
+func (r *Recorder) addSeals(ctx context.Context, record *Record) error {
+	heads, storedKey, err := archive.NewestSeals(ctx, r.Stream)
+	if err != nil && !errors.Is(err, stream.ErrNotFound) {
+		return err
+	}
+	newestKey, err := archive.NewestKey(ctx, r.Stream)
+	if err != nil && !errors.Is(err, stream.ErrNotFound) {
+		return err
+	}
+	record.Heads = record.Heads.Join(heads)
+	for _, key := range []ed25519.PublicKey{storedKey, newestKey} {
+		if len(key) == ed25519.PublicKeySize && !contains(record.Keys, key) {
+			record.Keys = append(record.Keys, key)
+		}
+	}
+	return nil
+}
+
+// syncGaps gives a recreated stream the recorded gaps, and then records the stream's.
+func (r *Recorder) syncGaps(ctx context.Context, record *Record) error {
+	if err := r.Stream.RestoreGaps(ctx, record.Gaps); err != nil {
+		return err
+	}
+	gaps, err := r.Stream.Gaps(ctx)
+	if err == nil {
+		record.Gaps = gaps
+	}
+	return err
+}

@@ -1,0 +1,155 @@
+package verify
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"strings"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/klauspost/compress/zstd"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/store/event"
+)
+
+const (
+	shardCount = 256
+	blockBytes = 24 << 10 // of records that are compressed together
+)
+
+// histories groups the archive's events by account. Events arrive in time order, so all accounts are open until the end.
+// They are kept compressed, in shards, and only one shard is ever decoded. Nothing is written to disk, because Secrets
+// contain password hashes.
+type histories struct {
+	numbers map[accountName]int
+	shards  [shardCount]shard
+	encoder *zstd.Encoder
+	err     error
+}
+
+type accountName struct{ namespace, credential string }
+
+// A shard is a sequence of records: kind, account number, length and value.
+type shard struct {
+	blocks [][]byte // compressed
+	open   []byte
+}
+
+const (
+	secretRecord byte = iota
+	eventRecord
+	foreignRecord
+
+	headerBytes = 1 + 4 + 4
+)
+
+// An account is a Secret with the archive's events about it.
+type account struct {
+	secret  corev1.Secret
+	events  []event.Event
+	foreign []event.Event // that only other pipelines have
+}
+
+func credentialOf(secret *corev1.Secret) string {
+	return strings.TrimSuffix(secret.Name, event.AccountSecretSuffix)
+}
+
+func newHistories() *histories {
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(64<<10))
+	return &histories{numbers: map[accountName]int{}, encoder: encoder, err: err}
+}
+
+func (h *histories) addSecret(secret *corev1.Secret) {
+	name := accountName{secret.Namespace, credentialOf(secret)}
+	if _, listed := h.numbers[name]; !listed {
+		h.numbers[name] = len(h.numbers)
+	}
+	value, err := secret.Marshal()
+	h.append(secretRecord, h.numbers[name], value, err)
+}
+
+func (h *histories) addEvent(e event.Event, foreign bool) {
+	namespace, credential := e.Account()
+	number, exists := h.numbers[accountName{namespace, credential}]
+	if !exists || !e.Eligible() || !event.Plausible(e.RequestReceivedTimestamp) || !event.Plausible(e.StageTimestamp) {
+		return
+	}
+	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // no history depends on these
+	kind := eventRecord
+	if foreign {
+		kind = foreignRecord
+	}
+	value, err := jsonv2.Marshal(&e, jsontext.AllowInvalidUTF8(true))
+	h.append(kind, number, value, err)
+}
+
+// append adds a record, or keeps the error from encoding it until each is called.
+func (h *histories) append(kind byte, number int, value []byte, err error) {
+	if h.err = cmp.Or(h.err, err); h.err != nil {
+		return
+	}
+	s := &h.shards[number%shardCount]
+	s.open = binary.BigEndian.AppendUint32(append(s.open, kind), uint32(number))
+	s.open = append(binary.BigEndian.AppendUint32(s.open, uint32(len(value))), value...)
+	if len(s.open) >= blockBytes {
+		s.blocks, s.open = append(s.blocks, bytes.Clone(h.encoder.EncodeAll(s.open, nil))), s.open[:0]
+	}
+}
+
+// each calls handle with every account, and frees it.
+func (h *histories) each(ctx context.Context, handle func(*account)) error {
+	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return err
+	}
+	defer decoder.Close()
+	for i := range h.shards {
+		accounts, err := h.shards[i].decode(decoder)
+		if err = cmp.Or(h.err, err, ctx.Err()); err != nil {
+			return fmt.Errorf("compare the histories: %w", err)
+		}
+		h.shards[i] = shard{}
+		for _, a := range accounts {
+			handle(a)
+		}
+	}
+	return nil
+}
+
+func (s *shard) decode(decoder *zstd.Decoder) (accounts map[uint32]*account, err error) {
+	accounts = map[uint32]*account{}
+	var records []byte
+	for _, block := range s.blocks {
+		if records, err = decoder.DecodeAll(block, records[:0]); err != nil {
+			return nil, err
+		}
+		if err := decodeRecords(records, accounts); err != nil {
+			return nil, err
+		}
+	}
+	return accounts, decodeRecords(s.open, accounts)
+}
+
+func decodeRecords(records []byte, accounts map[uint32]*account) (err error) {
+	for len(records) > 0 && err == nil {
+		kind, number, end := records[0], binary.BigEndian.Uint32(records[1:]), headerBytes+binary.BigEndian.Uint32(records[5:])
+		value := records[headerBytes:end]
+		if records = records[end:]; kind == secretRecord {
+			accounts[number] = &account{}
+			err = accounts[number].secret.Unmarshal(value)
+			continue
+		}
+		list := &accounts[number].events
+		if kind == foreignRecord {
+			list = &accounts[number].foreign
+		}
+		var e event.Event
+		err = jsonv2.Unmarshal(value, &e)
+		*list = append(*list, e)
+	}
+	return err
+}
