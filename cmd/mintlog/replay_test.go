@@ -72,7 +72,7 @@ func TestAReplayClosesTheGapsThatItCoversAndSaysOfTheOthersWhyNot(t *testing.T) 
 	require.NoError(t, err)
 	assert.Contains(t, said, "replayed 0 events")
 	assert.Contains(t, said, "left open the gap of file:audit.log from "+at(10*time.Minute)+" until "+at(20*time.Minute)+
-		": the archive has no other pipeline's events of cluster \"root-cluster\" there, and what mintlog archived proves nothing\n")
+		": no other pipeline has events of cluster \"root-cluster\" for that time\n")
 
 	var records []map[string]any
 	for minute := range 65 {
@@ -89,13 +89,13 @@ func TestAReplayClosesTheGapsThatItCoversAndSaysOfTheOthersWhyNot(t *testing.T) 
 	require.NoError(t, err)
 	for _, line := range []string{
 		"replayed 1 events from " + at(0) + " until " + at(45*time.Minute),
-		"left out 1 refused attempts and dry runs, which change no history",
+		"skipped 1 denied requests and dry runs, which change no history",
 		"closed the gap of file:audit.log from " + at(10*time.Minute) + " until " + at(20*time.Minute) + ": the archive has 14 events of other pipelines around it",
 		"left open the gap of file:audit.log from " + at(30*time.Minute) + " until " + at(40*time.Minute) + ": other pipelines have nothing from " +
 			at(34*time.Minute) + " until " + at(36*time.Minute) + ", which is longer than --silence 1m0s",
-		"left open the gap of file:audit.log from " + at(50*time.Minute) + " until " + at(60*time.Minute) + ": the range does not cover it: that takes --since " +
+		"left open the gap of file:audit.log from " + at(50*time.Minute) + " until " + at(60*time.Minute) + ": the range does not cover it: use --since " +
 			at(49*time.Minute-5*time.Second) + " and an --until after " + at(60*time.Minute),
-		`left open the gap of "file:\x1b[2Jother.log" until ` + at(60*time.Minute) + ": nobody knows when it begins: say with --nothing-before if it can be no earlier than --since",
+		`left open the gap of "file:\x1b[2Jother.log" until ` + at(60*time.Minute) + ": its start is unknown: pass --nothing-before if nothing is missing before --since",
 	} {
 		assert.Contains(t, said, line+"\n")
 	}
@@ -118,7 +118,7 @@ func TestAReplayClosesTheGapsThatItCoversAndSaysOfTheOthersWhyNot(t *testing.T) 
 	assert.Regexp(t, `^STATE +SOURCE +FROM +UNTIL +BYTES +FOUND +REASON$`, lines[0])
 	assert.Equal(t, 2, strings.Count(listed, "\nClosed "))
 	assert.NotContains(t, listed, "\x1b")
-	assert.Contains(t, listed, "cover the 2 that are open, this fills and closes them:\n  mintlog replay --since "+
+	assert.Contains(t, listed, "Open gaps: 2. If VictoriaLogs has the missing events, this command closes them:\n  mintlog replay --since "+
 		at(49*time.Minute-5*time.Second)+" --until "+at(60*time.Minute+time.Second)+" --nothing-before\n")
 }
 
@@ -152,7 +152,7 @@ func TestAGapWithoutABeginningIsClosedOnlyFromWhereTheOperatorSaysThatNothingIsM
 		require.NoError(t, err)
 		require.Contains(t, said, want)
 	}
-	f("left open the gap of file:audit.log until "+at(20*time.Minute)+": nobody knows when it begins", at(5*time.Minute))
+	f("left open the gap of file:audit.log until "+at(20*time.Minute)+": its start is unknown", at(5*time.Minute))
 	f("left open the gap of file:audit.log until "+at(20*time.Minute)+": other pipelines have nothing from ", at(-time.Hour), "--nothing-before")
 	f("left open the gap of file:audit.log until "+at(20*time.Minute)+": it ends before --since", at(25*time.Minute), "--nothing-before")
 	require.Contains(t, listGaps(t, s), "  mintlog replay --since TIME --until "+at(20*time.Minute+time.Second)+" --nothing-before\n")
@@ -181,7 +181,7 @@ func TestAReplayClosesNoGapUponTheLogOfAnotherClusterOrWhereARowCannotBeRead(t *
 	}
 	said, err := replay("--cluster=third")
 	require.NoError(t, err)
-	assert.Contains(t, said, ": the archive has no other pipeline's events of cluster \"third\" there")
+	assert.Contains(t, said, ": no other pipeline has events of cluster \"third\" for that time")
 	said, err = replay("--silence=1m")
 	require.NoError(t, err)
 	assert.Contains(t, said, ": other pipelines have nothing from ")
@@ -190,7 +190,7 @@ func TestAReplayClosesNoGapUponTheLogOfAnotherClusterOrWhereARowCannotBeRead(t *
 	delete(timeless, "stageTimestamp")
 	victorialogs.InsertAsCozystack(t, os.Getenv("MINTLOG_VICTORIALOGS"), timeless)
 	_, err = replay()
-	require.EqualError(t, err, "1 rows of the archive look like events of ours and cannot be read; no gap is closed")
+	require.EqualError(t, err, "replayed 0 events, but 1 matching rows are not valid audit events, so no gap was closed")
 	gaps, err := s.Gaps(t.Context())
 	require.NoError(t, err)
 	require.Len(t, gaps, 1)

@@ -1,0 +1,90 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+// A GapResult says whether a replay closed a gap, and why.
+type GapResult struct {
+	Gap    gap.Gap
+	Closed bool
+	Reason string
+}
+
+// checkGaps returns the result that each open gap will have if the replay completes.
+func (r *Replay) checkGaps(ctx context.Context) ([]GapResult, error) {
+	gaps, err := r.Stream.Gaps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var results []GapResult
+	for _, g := range gaps {
+		if !g.Open() {
+			continue
+		}
+		covered, reason, err := r.covers(ctx, g, gaps)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, GapResult{g, covered, reason})
+	}
+	return results, nil
+}
+
+func (r *Replay) covers(ctx context.Context, g gap.Gap, all []gap.Gap) (covered bool, reason string, err error) {
+	from, until := g.Window()
+	if g.From.IsZero() && r.NothingBefore {
+		g.From, from = r.Query.Start, r.Query.Start
+	}
+	switch {
+	case r.Query.Namespace != "":
+		return false, "only one namespace was replayed", nil
+	case g.From.IsZero():
+		return false, "its start is unknown: pass --nothing-before if nothing is missing before --since", nil
+	case g.End().Before(r.Query.Start):
+		return false, "it ends before --since", nil
+	case r.Query.Start.After(from) || !until.Before(r.Query.End):
+		return false, fmt.Sprintf("the range does not cover it: use --since %s and an --until after %s", utc(from), utc(until)), nil
+	case g.Source == gap.Projector && !slices.ContainsFunc(all, func(other gap.Gap) bool { return missingFromArchive(other, g) }):
+		return true, "only the projector had missed these events", nil
+	}
+	// mintlog's own rows came through the ingest that has the gap, so only another pipeline can cover it.
+	other := cmp.Or(r.Alias, r.Archive)
+	switch w, err := other.Witness(ctx, g.From, g.End(), r.Silence); {
+	case err != nil:
+		return false, "", err
+	case w.Rows == 0:
+		return false, fmt.Sprintf("no other pipeline has events of cluster %q for that time", other.Cluster()), nil
+	case !w.Complete():
+		return false, fmt.Sprintf("other pipelines have nothing from %s until %s, which is longer than --silence %s", utc(w.SilentFrom), utc(w.SilentUntil), r.Silence), nil
+	default:
+		return true, fmt.Sprintf("the archive has %d events of other pipelines around it", w.Rows), nil
+	}
+}
+
+// missingFromArchive reports whether other is an open gap of the archiver that overlaps g.
+func missingFromArchive(other, g gap.Gap) bool {
+	return other.Open() && !other.OfLog() && !other.End().Before(g.From) && !g.End().Before(other.From)
+}
+
+func (r *Replay) closeGaps(ctx context.Context, results []GapResult) error {
+	for i, result := range results {
+		if !result.Closed {
+			continue
+		}
+		if err := r.Stream.CloseGap(ctx, result.Gap, time.Now()); errors.Is(err, stream.ErrNoSuchGap) {
+			results[i] = GapResult{Gap: result.Gap, Reason: "it grew during the replay"}
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
