@@ -314,7 +314,8 @@ func TestAChartKeepsAPasswordOnlyOfAnAccountThatWasThereBeforeItWasDeployed(t *t
 	f(false, time.Hour, ledger.Create, ledger.Mint)
 	f(false, -time.Minute, ledger.Create, ledger.Mint)
 	f(false, time.Minute, ledger.Migrate)
-	f(false, time.Minute, ledger.Mint)
+	f(true, time.Hour, ledger.Migrate, ledger.Revoke)
+	f(true, time.Minute, ledger.Mint)
 }
 
 func TestNoMoreAccountsAreSeededThanThereIsRoomFor(t *testing.T) {

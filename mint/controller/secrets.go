@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,56 +17,30 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/internal/legacy"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// held tells in which Secret of its chart an account has a password, "" if in none: <release>-credentials has one under
-// each username, <release>-auth one for all. It asks for what there is now: what a cache did not have yet would lock
-// somebody out.
+// held tells in which Secret of its chart an account has a password, "" if in none. It asks for what there is now: what
+// a cache did not have yet would lock somebody out.
 func (c *Controller) held(ctx context.Context, release *informers.Release) (func(name string) string, error) {
-	names := []string{release.Name + "-credentials", release.Name + "-auth"}
-	keys := make([]map[string][]byte, len(names))
-	group, ctx := errgroup.WithContext(ctx)
-	for i, name := range names {
-		group.Go(func() error {
-			secret, err := c.Client.CoreV1().Secrets(release.Namespace).Get(ctx, name, metav1.GetOptions{})
-			if apierrors.IsNotFound(err) {
-				return nil
-			}
-			if err != nil {
-				return fmt.Errorf("look for passwords in the Secret %s: %w", name, quiet(err))
-			}
-			keys[i] = secret.Data
-			return nil
-		})
+	secrets, err := legacy.Read(ctx, c.Client.CoreV1().Secrets(release.Namespace), release.Name)
+	if err != nil {
+		return nil, fmt.Errorf("read the legacy Secrets of %s: %w", release.Name, quiet(err))
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	shared := false
-	for key := range keys[1] {
-		shared = shared || strings.Contains(strings.ToLower(key), "password")
-	}
-	return func(name string) string {
-		for i := range names {
-			if _, is := keys[i][name]; is || i == 1 && shared {
-				return names[i]
-			}
-		}
-		return ""
-	}, nil
+	return secrets.Holder, nil
 }
 
 // firstDeployment is how long after its accounts an application may be deployed for the first time.
 const firstDeployment = 10 * time.Minute
 
 // mayBeKept reports whether the chart may keep a password of its own for a login: it did at the last look, or the account
-// was seeded, and nobody has asked for a password since, or somebody did before the application was deployed. What a
-// migration took over is left behind, and is no such password.
+// was seeded, and nobody has asked for a password since, or somebody did before the application was deployed. It may
+// also if an account older than mintlog was minted or revoked.
 func mayBeKept(secret *corev1.Secret, deployed time.Time) bool {
 	book, err := ledger.Parse(secret.Annotations[ledger.Annotation])
 	seeded, after := err == nil && book.Oldest().Operation == ledger.Create, deployed.Sub(secret.CreationTimestamp.Time)
-	return secret.Annotations[accountsecret.ChartAnnotation] != "" ||
+	return secret.Annotations[accountsecret.ChartAnnotation] != "" || legacy.Superseded(book) ||
 		seeded && (len(book.Entries) == 1 || 0 <= after && after < firstDeployment)
 }
 
@@ -95,6 +67,9 @@ func (c *Controller) noteCharts(ctx context.Context, o observed, p *plan) error 
 		chart := cmp.Or(held(a.Name), held(a.Username))
 		if chart != "" {
 			p.problems = append(p.problems, keptByChart(a.Name, chart))
+			if book, _ := ledger.Parse(secret.Annotations[ledger.Annotation]); legacy.Superseded(book) {
+				p.lookAgain(time.Now().Add(30 * time.Second)) // no watch reports that a migration removed it
+			}
 		}
 		if chart != secret.Annotations[accountsecret.ChartAnnotation] {
 			annotation := map[string]any{accountsecret.ChartAnnotation: chart}

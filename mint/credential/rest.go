@@ -199,6 +199,7 @@ func (o *operation) Create(ctx context.Context, name string, object runtime.Obje
 	if err != nil {
 		return nil, err
 	}
+	o.minter.warnOfLegacyPassword(ctx, r, done.username)
 	return answer(object, r, done), nil
 }
 
