@@ -121,7 +121,7 @@ func (m *minter) change(ctx context.Context, r request) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	if err := m.check(r, secret); err != nil { // before any webhook is shown a password
+	if err := m.check(r, secret, book(secret)); err != nil { // before any webhook is shown a password
 		return result{}, err
 	}
 	if secret == nil {
@@ -292,10 +292,10 @@ func (m *minter) next(d draft, base *corev1.Secret) (*corev1.Secret, ledger.Entr
 	if next == nil {
 		return nil, ledger.Entry{}, notFound(d.credential, "its Secret was deleted meanwhile")
 	}
-	if err := m.check(d.request, base); err != nil {
+	book := book(base)
+	if err := m.check(d.request, base, book); err != nil {
 		return nil, ledger.Entry{}, err
 	}
-	book := book(base)
 	if book.Account == "" {
 		var err error
 		if book.Account, err = ledger.NewID(m.Random); err != nil {
@@ -351,8 +351,12 @@ func ours(d draft, secret *corev1.Secret) error {
 
 // check holds the preconditions against the Secret, nil if there is none, and refuses an audit id that is spent, and what
 // would make the ledger forget one too soon.
-func (m *minter) check(r request, secret *corev1.Secret) error {
-	book := book(secret)
+func (m *minter) check(r request, secret *corev1.Secret, book ledger.Ledger) error {
+	if secret != nil && book.Account == "" {
+		if _, err := ledger.Parse(secret.Annotations[ledger.Annotation]); errors.Is(err, ledger.ErrNewerVersion) {
+			return conflict(r.credential, "its ledger was written by a newer release: upgrade mintlog; nothing was written")
+		}
+	}
 	if book.HasAuditID(r.auditID) {
 		return conflict(r.credential, "an operation with this Audit-ID is already in the ledger: send another, or none")
 	}

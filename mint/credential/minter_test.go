@@ -180,3 +180,10 @@ func TestAnnotationsAreCountedAsKubeAPIServerCountsThem(t *testing.T) {
 	_, _, err = aMinter().next(aDraft(nil), base)
 	require.True(t, apierrors.IsRequestEntityTooLargeError(err))
 }
+
+func TestALedgerOfANewerReleaseIsNotOverwritten(t *testing.T) {
+	for _, newer := range []string{`{"version":3}`, `{"entries":[{"at":17}],"version":3}`} {
+		_, _, err := aMinter().next(aDraft(nil), ownedSecret(func(s *corev1.Secret) { s.Annotations[ledger.Annotation] = newer }))
+		assert.ErrorContains(t, err, "newer release")
+	}
+}

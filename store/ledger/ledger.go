@@ -115,11 +115,28 @@ type Ledger struct {
 // ErrBroken is returned by Parse for an annotation that is no ledger.
 var ErrBroken = errors.New("broken ledger")
 
+// ErrNewerVersion is returned by Parse, together with ErrBroken, for a ledger that must not be overwritten.
+var ErrNewerVersion = errors.New("it was written by a newer release of mintlog")
+
+// formatVersion is the stored format that a ledger without a "version" field has.
+const formatVersion = 2
+
 // Parse reads a ledger annotation. Every error wraps ErrBroken and quotes nothing of the annotation. Fields that a later
 // version may add are passed over.
 func Parse(annotation string) (Ledger, error) {
-	var l Ledger
-	if err := json.Unmarshal([]byte(annotation), &l); err != nil {
+	var stored struct {
+		Ledger
+		Version int `json:"version"`
+	}
+	err := json.Unmarshal([]byte(annotation), &stored)
+	if err != nil { // a newer format may have changed any other field
+		_ = json.Unmarshal([]byte(annotation), &struct{ Version *int }{&stored.Version})
+	}
+	if stored.Version > formatVersion {
+		return Ledger{}, fmt.Errorf("%w: %w", ErrBroken, ErrNewerVersion)
+	}
+	l := stored.Ledger
+	if err != nil {
 		return Ledger{}, fmt.Errorf("%w: it is not the JSON of a ledger", ErrBroken)
 	}
 	if err := l.check(); err != nil {
