@@ -67,7 +67,7 @@ func (c *Controller) reconcileApplication(ctx context.Context, release *informer
 	if !recorded {
 		return fmt.Errorf("the first sight of its kind is not recorded: %w", errNotYet)
 	}
-	if asksWebhooks(d.Block) { // one that hangs delays its own kind alone
+	if d.Block.CallsWebhooks() { // one that hangs delays its own kind alone
 		places, _ := c.asking.LoadOrStore(release.Kind, semaphore.NewWeighted(int64(max(1, c.Workers/8))))
 		if !places.(*semaphore.Weighted).TryAcquire(1) {
 			c.queue.AddAfter(applicationKey(release.Key()), time.Second)
@@ -76,10 +76,6 @@ func (c *Controller) reconcileApplication(ctx context.Context, release *informer
 		defer places.(*semaphore.Weighted).Release(1)
 	}
 	return c.reconcileServed(ctx, release, d.Block, firstSeen.(time.Time), role, binding)
-}
-
-func asksWebhooks(b definition.Block) bool {
-	return b.Format.Kind == definition.Webhook || slices.ContainsFunc(b.Sources, func(s definition.Source) bool { return s.Kind == definition.Webhook })
 }
 
 func (c *Controller) reconcileServed(ctx context.Context, release *informers.Release, block definition.Block, firstSeen time.Time, role *rbacv1.Role, binding *rbacv1.RoleBinding) error {

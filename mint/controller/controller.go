@@ -82,6 +82,7 @@ type Controller struct {
 	firstSeen   sync.Map // by kind, when its block was: a time.Time
 	asking      sync.Map // by kind, the places of workers that may be waiting for its webhooks: a *semaphore.Weighted
 	memories    sync.Map // by application: a *memory
+	announced   sync.Map // by operationsKey, the ID of the newest ledger entry that has its Event
 }
 
 // A memory is what is remembered of an application while the process lives. One worker has it at a time.
@@ -122,7 +123,7 @@ func (c *Controller) secretChanged(before, after *corev1.Secret) {
 		return
 	}
 	c.queue.AddAfter(applicationKey{Namespace: secret.Namespace, Name: release}, gathering)
-	if after != nil && (before == nil || before.Annotations[ledger.Annotation] != after.Annotations[ledger.Annotation]) {
+	if after == nil || before == nil || before.Annotations[ledger.Annotation] != after.Annotations[ledger.Annotation] {
 		c.queue.Add(operationsKey{Namespace: secret.Namespace, Name: secret.Name})
 	}
 }

@@ -157,6 +157,7 @@ func (c *Controller) tellOfFound(o observed, now record) {
 func (c *Controller) tellOfOperations(ctx context.Context, key operationsKey) error {
 	secret, err := c.Cluster.AccountSecret(ctx, key.Namespace, key.Name)
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+		c.announced.Delete(key)
 		return nil // it has gone, or its namespace is not ours any more
 	}
 	if err != nil {
@@ -167,12 +168,19 @@ func (c *Controller) tellOfOperations(ctx context.Context, key operationsKey) er
 		return nil // a finding tells of it
 	}
 	var failures []error
+	announced, _ := c.announced.Load(key)
 	for _, entry := range book.Entries {
+		if entry.ID == announced {
+			break
+		}
 		if !entry.Operation.ByPlatform() && time.Since(entry.At) < tellWithin {
 			failures = append(failures, c.tellOfOperation(ctx, secret, entry))
 		}
 	}
-	return errors.Join(failures...)
+	if err = errors.Join(failures...); err == nil && len(failures) > 0 {
+		c.announced.Store(key, book.Newest().ID)
+	}
+	return err
 }
 
 func (c *Controller) tellOfOperation(ctx context.Context, secret *corev1.Secret, entry ledger.Entry) error {

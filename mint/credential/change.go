@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	auditinternal "k8s.io/apiserver/pkg/apis/audit"
+	"k8s.io/utils/lru"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -40,16 +41,17 @@ const (
 // in one conditional write.
 type minter struct {
 	Options
-	total    *prometheus.CounterVec
-	seconds  *prometheus.HistogramVec
-	unlogged *prometheus.CounterVec
+	evaluated *lru.Cache // of *definition.Declarations
+	total     *prometheus.CounterVec
+	seconds   *prometheus.HistogramVec
+	unlogged  *prometheus.CounterVec
 }
 
 func newMinter(o Options) *minter {
 	o.Limits = cmp.Or(o.Limits, accountsecret.DefaultLimits)
 	auto := promauto.With(o.Registerer)
 	return &minter{
-		Options: o,
+		Options: o, evaluated: lru.New(cachedApplications),
 		total: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_operations_total", Help: "Requested operations by answer; a dry run is none.",
 		}, []string{"operation", "code"}),
@@ -117,7 +119,9 @@ func (m *minter) change(ctx context.Context, r request) (result, error) {
 	if release.Deleting {
 		return result{}, conflict(r.credential, "its application is being deleted")
 	}
+	early := m.draftEarly(ctx, r, release)
 	secret, err := m.read(ctx, r)
+	d := <-early
 	if err != nil {
 		return result{}, err
 	}
@@ -129,9 +133,10 @@ func (m *minter) change(ctx context.Context, r request) (result, error) {
 			return result{}, err
 		}
 	}
-	d, err := m.draft(ctx, r, release, secret)
-	if err != nil {
-		return result{}, err
+	if d.fresh == nil || secret == nil || accountsecret.Username(secret) != accountsecret.Username(d.fresh) {
+		if d, err = m.draft(ctx, r, release, secret, m.Webhooks); err != nil {
+			return result{}, err
+		}
 	}
 	if d.logged, err = m.logged(r, <-said); err != nil {
 		return result{}, err
@@ -186,7 +191,7 @@ type draft struct {
 
 // draft draws the password and its stored form. A revoke of an account that has a Secret needs nothing but that: neither
 // the kind's definition nor a webhook.
-func (m *minter) draft(ctx context.Context, r request, release *informers.Release, secret *corev1.Secret) (draft, error) {
+func (m *minter) draft(ctx context.Context, r request, release *informers.Release, secret *corev1.Secret, webhooks definition.Webhooks) (draft, error) {
 	d := draft{request: r, release: release}
 	var err error
 	if d.id, err = ledger.NewID(m.Random); err != nil {
@@ -200,7 +205,7 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 	deadline, _ := ctx.Deadline()
 	asking, cancel := context.WithDeadline(ctx, deadline.Add(-writeReserve))
 	defer cancel()
-	block, account, err := m.declared(asking, r, release, secret)
+	block, account, err := m.declared(asking, r, release, secret, webhooks)
 	if err != nil {
 		return draft{}, err
 	}
@@ -209,13 +214,30 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 		return draft{}, err
 	}
 	d.fresh, d.format = accountsecret.New(release.Identity(), account.SecretName, account.Username, block.Labels()), block.Format.Name
-	if d.stored, err = block.Stored(asking, release.Kind, m.Webhooks, m.Random, account, password); failed(err) {
+	if d.stored, err = block.Stored(asking, release.Kind, webhooks, m.Random, account, password); failed(err) {
 		return draft{}, tryAgain(r.credential, fmt.Sprintf("%v; nothing was written", err))
 	}
 	if r.operation == ledger.Mint {
 		d.password = password
 	}
 	return d, err
+}
+
+// draftEarly hashes the password of a mint while the live Secret is being read. A draft depends on the Secret only through
+// its username, which the caller compares. The result is the zero draft if that takes a webhook or fails.
+func (m *minter) draftEarly(ctx context.Context, r request, release *informers.Release) <-chan draft {
+	early := make(chan draft, 1)
+	go func() {
+		defer close(early)
+		cached, err := m.Cluster.AccountSecret(ctx, r.namespace, secretName(r.credential))
+		if err != nil || r.operation != ledger.Mint {
+			return
+		}
+		if d, err := m.draft(ctx, r, release, cached, nil); err == nil {
+			early <- d
+		}
+	}()
+	return early
 }
 
 // room refuses to create an account Secret where the accounts role would seed no more: all of them are in memory here, and
@@ -231,54 +253,6 @@ func (m *minter) room(ctx context.Context, r request, release string) error {
 	return apierrors.NewForbidden(v1alpha1.Resource(event.Resource), r.credential, fmt.Errorf(
 		"an application has at most %d accounts with a password, and a namespace %d: remove some that nobody needs; nothing was written",
 		m.Limits.PerApplication, m.Limits.PerNamespace))
-}
-
-// declared is the account of the credential's name, and the block that declares it.
-func (m *minter) declared(ctx context.Context, r request, release *informers.Release, secret *corev1.Secret) (definition.Block, definition.Account, error) {
-	fail := func(err error) (definition.Block, definition.Account, error) {
-		return definition.Block{}, definition.Account{}, err
-	}
-	served, err := servedDefinition(m.Cluster, release.Kind)
-	if err == nil {
-		err = release.CheckKind(served)
-	}
-	if err != nil {
-		return fail(notFound(r.credential, err.Error()))
-	}
-	all, err := m.Cluster.AccountSecrets(ctx, r.namespace)
-	if err != nil {
-		return fail(err)
-	}
-	// Where two names meet in one Secret, the username in it keeps it.
-	secrets := accountsecret.Of(release.Name, all)
-	_, segment, _ := accountsecret.SplitCredential(r.credential)
-	delete(secrets, segment) // the cache may be behind
-	if secret != nil {
-		secrets[segment] = secret
-	}
-	accounts, refused, err := release.Accounts(ctx, served.Block, m.Webhooks, secrets.Username)
-	if err != nil {
-		why := fmt.Sprintf("the accounts of %s are not known: %v", release.Name, err)
-		if failed(err) {
-			return fail(tryAgain(r.credential, why+"; nothing was written"))
-		}
-		return fail(notFound(r.credential, why))
-	}
-	for _, a := range accounts {
-		if a.SecretName == secretName(r.credential) {
-			return served.Block, a, nil
-		}
-	}
-	for _, a := range refused {
-		switch {
-		case release.Name+"."+a.Segment != r.credential:
-		case a.Platform:
-			return fail(notFound(r.credential, a.Reason))
-		default:
-			return fail(conflict(r.credential, a.Reason))
-		}
-	}
-	return fail(notFound(r.credential, fmt.Sprintf("%s declares no such account", release.Name)))
 }
 
 // next is the account Secret with the draft on top of its ledger, or why it must not be written.

@@ -37,13 +37,51 @@ type Refused struct {
 //
 // An error means that a source failed: it says nothing about which accounts there are, so nothing may be removed.
 func (b Block) Accounts(ctx context.Context, app webhook.Application, webhooks Webhooks, recorded func(segment string) (username string, ok bool)) ([]Account, []Refused, error) {
-	declared, err := b.declared(ctx, app, webhooks)
+	declarations, err := b.Declarations(ctx, app, webhooks)
 	if err != nil {
 		return nil, nil, err
 	}
-	var accounts []Account
-	var refused []Refused
-	rivals := rivalsAmong(declared)
+	accounts, refused := declarations.Accounts(recorded)
+	return accounts, refused, nil
+}
+
+// CallsWebhooks reports whether the format or a source is a webhook.
+func (b Block) CallsWebhooks() bool {
+	return b.Format.Kind == Webhook || slices.ContainsFunc(b.Sources, func(s Source) bool { return s.Kind == Webhook })
+}
+
+// Declarations are the evaluated sources of one application. They do not depend on which Secrets exist, and are
+// safe for concurrent use.
+type Declarations struct {
+	all       []declaration
+	bySegment map[string][]declaration // unlike rivals, also those that cannot be served
+	rivals    rivals
+}
+
+// Declarations evaluates the block's sources, with the errors of Accounts.
+func (b Block) Declarations(ctx context.Context, app webhook.Application, webhooks Webhooks) (*Declarations, error) {
+	all, err := b.declared(ctx, app, webhooks)
+	if err != nil {
+		return nil, err
+	}
+	bySegment := make(map[string][]declaration, len(all))
+	for _, d := range all {
+		bySegment[d.Segment] = append(bySegment[d.Segment], d)
+	}
+	return &Declarations{all: all, bySegment: bySegment, rivals: rivalsAmong(all)}, nil
+}
+
+// Accounts returns the served and the refused accounts, as Block.Accounts does.
+func (d *Declarations) Accounts(recorded func(segment string) (username string, ok bool)) ([]Account, []Refused) {
+	return partition(d.all, d.rivals, recorded)
+}
+
+// OfSegment is Accounts for one segment. At most one account is served.
+func (d *Declarations) OfSegment(segment string, recorded func(segment string) (username string, ok bool)) ([]Account, []Refused) {
+	return partition(d.bySegment[segment], d.rivals, recorded)
+}
+
+func partition(declared []declaration, rivals rivals, recorded func(string) (string, bool)) (accounts []Account, refused []Refused) {
 	for _, d := range declared {
 		if reason := d.refusal(rivals, recorded); reason != "" {
 			refused = append(refused, Refused{Account: d.Account, Platform: d.platform, Reason: fmt.Sprintf("the account %s: %s", quoted(d.Name), reason)})
@@ -51,7 +89,7 @@ func (b Block) Accounts(ctx context.Context, app webhook.Application, webhooks W
 		}
 		accounts = append(accounts, d.Account)
 	}
-	return accounts, refused, nil
+	return accounts, refused
 }
 
 // A declaration is one account that some source yields.

@@ -80,15 +80,25 @@ func (r *Release) Fits(block definition.Block) bool {
 // Accounts are the application's accounts by its kind's block, as definition.Block.Accounts has them. Values that cannot
 // be read are a source that fails.
 func (r *Release) Accounts(ctx context.Context, block definition.Block, webhooks definition.Webhooks, recorded func(segment string) (username string, ok bool)) ([]definition.Account, []definition.Refused, error) {
+	declarations, err := r.Declarations(ctx, block, webhooks)
+	if err != nil {
+		return nil, nil, err
+	}
+	accounts, refused := declarations.Accounts(recorded)
+	return accounts, refused, nil
+}
+
+// Declarations evaluates the block's sources for the application, with the errors of Accounts.
+func (r *Release) Declarations(ctx context.Context, block definition.Block, webhooks definition.Webhooks) (*definition.Declarations, error) {
 	if r.ValuesErr != nil {
-		return nil, nil, r.ValuesErr
+		return nil, r.ValuesErr
 	}
 	if !r.Fits(block) {
-		return nil, nil, &definition.WebhookError{Err: errors.New("its definition has just changed, and its values are being read anew")}
+		return nil, &definition.WebhookError{Err: errors.New("its definition has just changed, and its values are being read anew")}
 	}
-	return block.Accounts(ctx, webhook.Application{
+	return block.Declarations(ctx, webhook.Application{
 		Namespace: r.Namespace, Release: r.Name, Kind: r.Kind, Name: r.Application, Values: r.Values,
-	}, webhooks, recorded)
+	}, webhooks)
 }
 
 // A Definition says which credentials the applications of a kind have.

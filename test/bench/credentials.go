@@ -68,9 +68,8 @@ func (b *bencher) named(ctx context.Context, credential, id string) error {
 	return b.sandbox.AwaitNamed(ctx, sandbox.Call{Person: sandbox.Jane, Path: credential}, id, sandbox.Jane)
 }
 
-// mint compares a mint with the two calls that it cannot do without: a proof of identity, and one write of a Secret. It
-// is measured where the mint server has asked of late whether the caller may, and where it asks for each mint: its
-// answers are good for 10 s and one account, and few accounts are minted on twice in that time.
+// mint compares a mint with the two calls that it cannot do without: a proof of identity, and one write of a Secret. Both
+// calls follow every mint, so that the attribution of one mint overlaps the next equally in both rows.
 func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 	if err := b.prepare(ctx); err != nil {
 		return nil, err
@@ -88,14 +87,14 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 		*into = append(*into, took)
 		return err
 	}
-	for n := range mintRounds {
+	for n := range 2 * mintRounds {
+		into, credential := &minted, fmt.Sprintf("postgres-mint.u%d", n/2%mintAccounts)
+		if n%2 == 1 {
+			into, credential = &first, fmt.Sprintf("postgres-bench.u%d", n/2)
+		}
 		err := errors.Join(
-			note(&minted, func() error {
-				_, err := b.mintOnce(ctx, fmt.Sprintf("postgres-mint.u%d", n%mintAccounts))
-				return err
-			}),
-			note(&first, func() error {
-				_, err := b.mintOnce(ctx, fmt.Sprintf("postgres-bench.u%d", n))
+			note(into, func() error {
+				_, err := b.mintOnce(ctx, credential)
 				return err
 			}),
 			note(&token, func() error {
@@ -114,16 +113,16 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 		}
 	}
 	beside := percentile(token, 50) + percentile(update, 50)
-	row := func(where string, took []time.Duration) figure {
+	row := func(where string, took []time.Duration, goal string) figure {
 		return figure{
 			what:     fmt.Sprintf("mint of a SCRAM account through kube-apiserver, %s, p50 of %d; beside TokenRequest plus Secret update", where, mintRounds),
 			measured: ms(percentile(took, 50)), beside: fmt.Sprintf("%s + %s", ms(percentile(token, 50)), ms(percentile(update, 50))),
-			ratio: ratio(percentile(took, 50), beside), goal: "≤ 1.50",
+			ratio: ratio(percentile(took, 50), beside), goal: goal,
 		}
 	}
 	return []figure{
-		row(fmt.Sprintf("%d accounts in turn", mintAccounts), minted),
-		row(fmt.Sprintf("each on another of an application's %d", attributions), first),
+		row(fmt.Sprintf("%d accounts in turn", mintAccounts), minted, "≤ 1.40"),
+		row(fmt.Sprintf("in an application of %d accounts", attributions), first, "within 10 % of the row above"),
 	}, nil
 }
 
