@@ -2,7 +2,11 @@ package controller_test
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -155,4 +159,27 @@ func TestAccountSetAdmissionRequiresUseAndAFixedKind(t *testing.T) {
 	assert.ErrorContains(t, patch(`{"spec":{"users":{"more":{}}}}`), denied)
 	assert.ErrorContains(t, patch(`{"spec":{"kind":"Allowed"}}`), "spec.kind is immutable")
 	assert.NoError(t, patch(`{"metadata":{"labels":{"team":"shop"}}}`))
+}
+
+func TestAFailureIsReportedOnlyWhileItLasts(t *testing.T) {
+	ns := tenant(t, "set-failing")
+	var recovered atomic.Bool
+	config := as(t, "accounts")
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTrip(func(r *http.Request) (*http.Response, error) {
+			if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, ns+"/secrets") && !recovered.Load() {
+				return nil, errors.New("unreachable")
+			}
+			return next.RoundTrip(r)
+		})
+	})
+	r := runWith(t, config)
+	failing := func() float64 { return r.counted(t, "mintlog_accounts_failing") }
+	define(t, "Transient", users)
+	applySet(t, ns, "Transient", "orders", "app")
+	awaitReason(t, ns, "orders", "ReconcileFailed")
+	wait.Equal(t, 1.0, failing)
+	recovered.Store(true)
+	awaitReason(t, ns, "orders", "AccountsReady")
+	wait.Equal(t, 0.0, failing)
 }

@@ -175,7 +175,7 @@ func (c *Controller) next(ctx context.Context) bool {
 	defer cancel()
 	err := c.look(ctx, key)
 	c.metrics.duration.Observe(time.Since(began).Seconds())
-	c.metrics.reconciles.WithLabelValues(result(err)).Inc()
+	c.metrics.reconciled(key, result(err))
 	if err == nil {
 		c.queue.Forget(key)
 		return true

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
@@ -13,6 +14,8 @@ type metrics struct {
 	writes     *prometheus.CounterVec
 	problems   *prometheus.CounterVec
 	open       *prometheus.GaugeVec
+	failing    prometheus.Gauge
+	failed     sync.Map // the keys that failing counts
 }
 
 func newMetrics(registerer prometheus.Registerer) *metrics {
@@ -35,9 +38,24 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 			Name: "mintlog_accounts_problems_total",
 			Help: "Problems of applications that came up, each counted once until it has gone and come back, by reason.",
 		}, []string{"reason"}),
+		failing: auto.NewGauge(prometheus.GaugeOpts{
+			Name: "mintlog_accounts_failing", Help: "Objects whose latest reconciliation failed and is being retried.",
+		}),
 		open: auto.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "mintlog_accounts_open_problems", Help: "Problems that applications have now, by reason.",
 		}, []string{"reason"}),
+	}
+}
+
+// reconciled records the result of reconciling a key of the queue.
+func (m *metrics) reconciled(key any, result string) {
+	m.reconciles.WithLabelValues(result).Inc()
+	if result == "error" {
+		if _, counted := m.failed.LoadOrStore(key, true); !counted {
+			m.failing.Inc()
+		}
+	} else if _, counted := m.failed.LoadAndDelete(key); counted {
+		m.failing.Dec()
 	}
 }
 

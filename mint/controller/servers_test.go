@@ -158,7 +158,7 @@ func (r *role) counted(t *testing.T, name string, labels ...string) float64 {
 				values = append(values, l.GetValue())
 			}
 			if family.GetName() == name && (len(labels) == 0 || slices.Equal(labels, values)) {
-				total += m.GetCounter().GetValue()
+				total += m.GetCounter().GetValue() + m.GetGauge().GetValue()
 			}
 		}
 	}
