@@ -23,6 +23,8 @@ const (
 	// choose the values, and what CEL counts is not all that takes time.
 	maxCost     = 1_000_000
 	maxDuration = 5 * time.Second
+	// maxString is the longest string of the values that an expression may read, in bytes.
+	maxString = 1000
 	// maxOptionalMaps is how many of the macros optMap and optFlatMap an expression may hold: each writes what it is
 	// called on twice, so that a chain of them takes four times as long to compile for each.
 	maxOptionalMaps = 5
@@ -42,7 +44,7 @@ type language struct {
 const variable = "spec"
 
 var overValues = &language{
-	environment: environmentWith(maxUsername, cel.Variable(variable, cel.DynType)), yields: types.ListKind, result: "a list of accounts", maxCost: maxCost,
+	environment: environmentWith(maxString, cel.Variable(variable, cel.DynType)), yields: types.ListKind, result: "a list of accounts", maxCost: maxCost,
 }
 
 // environmentWith has CEL's own libraries for strings and lists, and more, and meets strings of so many bytes. Kubernetes' environment is not it: there a map

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/definition"
+	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/test/wait"
 )
 
@@ -124,9 +125,9 @@ func TestWhatAnExpressionMayCostAndYieldIsBounded(t *testing.T) {
 		require.ErrorContains(t, err, "spec.credentials.accounts[0]: "+want, text)
 	}
 	f("spec.a.map(x, {'name': x})", map[string]any{"a": elements(4096)}, "")
-	const long = "the expression meets a map or list of more than 4096 elements, or a string of more than 253 bytes"
+	const long = "the expression meets a map or list of more than 4096 elements, or a string of more than 1000 bytes"
 	f("spec.a.map(x, {'name': x})", map[string]any{"a": elements(4097)}, long)
-	f("spec.a.map(x, {'name': x})", map[string]any{"a": []any{strings.Repeat("x", 254)}}, long)
+	f("spec.a.map(x, {'name': x})", map[string]any{"a": []any{strings.Repeat("x", 1001)}}, long)
 	f("[{'name': 'app'}]", map[string]any{"script": strings.Repeat("x", 1<<20), "a": elements(5000)}, "")
 	f("spec.a.map(x, {'name': x}) + [{'name': 'one-more'}]", map[string]any{"a": elements(4096)}, "4097 accounts are declared, more than the 4096 that are allowed")
 	f("spec.a.map(x, spec.a.map(y, {'name': x}))[0]", map[string]any{"a": elements(1000)}, "the expression costs more than the 1000000 that are allowed")
@@ -161,4 +162,10 @@ func FuzzAnExpressionFailsOrYieldsNamedAccounts(f *testing.F) {
 		}
 		assert.LessOrEqual(t, len(accounts)+len(refused), 4096)
 	})
+}
+
+func TestAnExpressionReadsStringsOf1000Bytes(t *testing.T) {
+	b := block(t, `{format: {name: sha256}, accounts: [{kind: Expression, expression: "spec.note != '' ? [{'name': 'app'}] : []"}]}`)
+	_, err := b.Declarations(t.Context(), webhook.Application{Release: "r", Values: map[string]any{"note": strings.Repeat("x", 1000)}}, nil)
+	require.NoError(t, err)
 }

@@ -95,7 +95,7 @@ func TestAStatusThatCannotBeAskedKeepsTheKindUnserved(t *testing.T) {
 		}
 	}
 	f("{}", "spec.credentials.status.name: Required value")
-	f("{name: redis}", `status.name: Unsupported value: "redis": supported values: "clickhouse", "cloudnative-pg", "mariadb"`)
+	f("{name: redis}", `status.name: Unsupported value: "redis": supported values: "clickhouse", "cloudnative-pg", "cloudnative-pg-role", "mariadb"`)
 	f("{kind: Webhook}", "spec.credentials.status.kind")
 	f("{kind: Expression}", "status.object", "status.keep", "status.expression: Required value")
 	f("{name: mariadb, keep: [status]}", "spec.credentials.status: Forbidden")
@@ -111,4 +111,16 @@ func TestAStatusThatCannotBeAskedKeepsTheKindUnserved(t *testing.T) {
 	f(expression(caches, "[a..b]", `"Applied"`), "status.keep[0]")
 	f(expression(caches, "[status]", `1`), "status.expression", "yields a value of type int")
 	f(expression(caches, "[status]", `spec.users`), "status.expression", "does not compile")
+}
+
+func TestADatabaseRoleHasAppliedAPasswordWhenItReportsAVersionSinceTheMint(t *testing.T) {
+	for object, want := range map[string]string{
+		`{spec: {name: shop.app}, status: {applied: true, secretResourceVersion: "1000"}}`: "Applied",
+		`{spec: {name: shop.app}, status: {applied: true, secretResourceVersion: "999"}}`:  "Pending",
+		`{spec: {name: shop.app}}`: "Pending",
+		`{spec: {name: shop.app}, status: {applied: false, secretResourceVersion: "999"}}`: "Failed",
+		`{spec: {name: other}, status: {applied: true, secretResourceVersion: "1000"}}`:    "Unknown",
+	} {
+		assert.Equal(t, want, says(t, "{name: cloudnative-pg-role}", object, minted), object)
+	}
 }
