@@ -50,6 +50,10 @@ type Options struct {
 	Now    func() time.Time
 	// Retention is how long evidence lasts: an older operation without it is Expired, not Unattributed.
 	Retention time.Duration
+	// AttributionDeadline is how long an operation stays Pending without its audit event; 0 means Settling.
+	AttributionDeadline time.Duration
+	// OmitLastChangeMetric drops the metric that has one series per account.
+	OmitLastChangeMetric bool
 	// Gaps explain operations without an event; nil: none is known of.
 	Gaps Gaps
 	// Witness has to say who asked before a password changes; nil: nobody waits for that.
@@ -61,8 +65,12 @@ type Options struct {
 
 // New returns the storage of credentials and their operations, by resource path.
 func New(o Options) map[string]rest.Storage {
-	s := &Storage{cluster: o.Cluster, viewer: viewer{now: o.Now, retention: o.Retention, gaps: o.Gaps}}
-	o.Registerer.MustRegister(&accountsCollector{secrets: o.Cluster.AllAccountSecrets, viewer: s.viewer})
+	s := &Storage{cluster: o.Cluster, viewer: viewer{now: o.Now, retention: o.Retention, gaps: o.Gaps, deadline: o.AttributionDeadline}}
+	var collector prometheus.Collector = &accountsCollector{secrets: o.Cluster.AllAccountSecrets, viewer: s.viewer}
+	if o.OmitLastChangeMetric {
+		collector = withoutLastChange{collector}
+	}
+	o.Registerer.MustRegister(collector)
 	m := newMinter(o)
 	return map[string]rest.Storage{
 		event.Resource:             s,

@@ -43,6 +43,7 @@ const (
 type frontProxy struct {
 	client kubernetes.Interface
 	log    *slog.Logger
+	names  []string // accepted if kube-apiserver publishes none
 
 	now       atomic.Pointer[trust]
 	listeners []dynamiccertificates.Listener // complete before Run
@@ -62,7 +63,7 @@ var (
 )
 
 // newFrontProxy reads what kube-apiserver publishes, and fails if that does not keep others out.
-func newFrontProxy(ctx context.Context, client kubernetes.Interface, log *slog.Logger) (*frontProxy, error) {
+func newFrontProxy(ctx context.Context, client kubernetes.Interface, log *slog.Logger, names ...string) (*frontProxy, error) {
 	published, err := client.CoreV1().ConfigMaps(authenticationNamespace).Get(ctx, authenticationConfigMap, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		published, err = &corev1.ConfigMap{}, nil
@@ -71,13 +72,13 @@ func newFrontProxy(ctx context.Context, client kubernetes.Interface, log *slog.L
 		return nil, fmt.Errorf("read configmap %s/%s, for which the mint server needs the role extension-apiserver-authentication-reader: %w",
 			authenticationNamespace, authenticationConfigMap, err)
 	}
-	p := &frontProxy{client: client, log: log}
+	p := &frontProxy{client: client, log: log, names: names}
 	p.apply(published.Data)
 	return p, p.Err()
 }
 
 // readTrust reads the data of the configmap. Its errors name what to set on kube-apiserver.
-func readTrust(published map[string]string) (*trust, error) {
+func readTrust(published map[string]string, fallbackNames ...string) (*trust, error) {
 	if published[frontProxyCAKey] == "" {
 		return nil, errors.New("kube-apiserver does not call other API servers as a front proxy, so its audit log cannot be relied on: " +
 			"start it with --requestheader-client-ca-file, --requestheader-allowed-names, --proxy-client-cert-file and --proxy-client-key-file")
@@ -93,8 +94,12 @@ func readTrust(published map[string]string) (*trust, error) {
 		}
 	}
 	if len(names) == 0 {
+		names = fallbackNames
+	}
+	if len(names) == 0 {
 		return nil, errors.New("any certificate of the front proxy's authority could name any user, past the audit log: " +
-			"start kube-apiserver with --requestheader-allowed-names set to the common name in its --proxy-client-cert-file")
+			"start kube-apiserver with --requestheader-allowed-names set to the common name in its --proxy-client-cert-file, " +
+			"or pass that name to mintlog with --front-proxy-names")
 	}
 	if err := checkApart(own, published[clientCAKey]); err != nil {
 		return nil, err
@@ -110,7 +115,12 @@ func readTrust(published map[string]string) (*trust, error) {
 // FrontProxy is by which names kube-apiserver's front proxy is known, as it publishes that in the data of the configmap
 // extension-apiserver-authentication in kube-system. Its error says why the mint server lets nobody in, and what to set.
 func FrontProxy(published map[string]string) ([]string, error) {
-	t, err := readTrust(published)
+	return FrontProxyWithNames(published, nil)
+}
+
+// FrontProxyWithNames is FrontProxy for a server with Options.FrontProxyNames.
+func FrontProxyWithNames(published map[string]string, names []string) ([]string, error) {
+	t, err := readTrust(published, names...)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +149,7 @@ func checkApart(frontProxy []*x509.Certificate, clientBundle string) error {
 
 // apply takes over what kube-apiserver publishes.
 func (p *frontProxy) apply(published map[string]string) {
-	t, err := readTrust(published)
+	t, err := readTrust(published, p.names...)
 	if err != nil {
 		t = &trust{err: err}
 	}

@@ -165,3 +165,14 @@ func TestNobodyGetsInWhileTheFrontProxyIsBeingLost(t *testing.T) {
 		require.False(t, f(name, true), name)
 	}
 }
+
+func TestConfiguredFrontProxyNamesApplyOnlyIfNoneArePublished(t *testing.T) {
+	ca := bundle(newAuthority(t, "proxy", nil, nil))
+	p := &frontProxy{names: []string{"aggregator"}}
+	p.apply(map[string]string{frontProxyCAKey: ca, allowedNamesKey: `[]`})
+	require.Equal(t, []string{"aggregator"}, p.allowedNames())
+	p.apply(map[string]string{frontProxyCAKey: ca, allowedNamesKey: `["published"]`})
+	require.Equal(t, []string{"published"}, p.allowedNames())
+	p.apply(map[string]string{frontProxyCAKey: ca, clientCAKey: ca})
+	require.ErrorContains(t, p.Err(), "--client-ca-file", "a shared CA is still refused")
+}

@@ -21,11 +21,16 @@ func LogKubernetes(log *slog.Logger) error {
 	for verbosity > 0 && !log.Enabled(context.Background(), slog.Level(-verbosity)) {
 		verbosity--
 	}
+	klog.SetSlogLogger(log)
+	return SetKubernetesVerbosity(verbosity)
+}
+
+// SetKubernetesVerbosity sets the verbosity of the Kubernetes libraries, up to MaxVerbosity.
+func SetKubernetesVerbosity(verbosity int) error {
 	flags := flag.NewFlagSet("klog", flag.ContinueOnError)
 	klog.InitFlags(flags)
-	if err := flags.Set("v", strconv.Itoa(verbosity)); err != nil {
+	if err := flags.Set("v", strconv.Itoa(min(verbosity, MaxVerbosity))); err != nil {
 		return fmt.Errorf("set the verbosity of the Kubernetes libraries: %w", err)
 	}
-	klog.SetSlogLogger(log)
 	return nil
 }

@@ -45,6 +45,8 @@ type Options struct {
 	// Config reaches kube-apiserver with the mint server's own identity, which may read the configmap
 	// extension-apiserver-authentication and create SubjectAccessReviews. Its QPS has to be -1, else callers wait for others.
 	Config *restclient.Config
+	// FrontProxyNames are the common names accepted for the front proxy if kube-apiserver publishes none.
+	FrontProxyNames []string
 	// Storage serves the resources of the group, by path: credentials, credentials/mint, credentials/revoke.
 	Storage map[string]rest.Storage
 	// Ready are what must hold, beside the server's own, for it to be ready; by name.
@@ -71,7 +73,7 @@ func New(o Options) (*Server, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
-	proxy, err := newFrontProxy(ctx, client, o.Log)
+	proxy, err := newFrontProxy(ctx, client, o.Log, o.FrontProxyNames...)
 	if err != nil {
 		return nil, err
 	}
