@@ -18,25 +18,27 @@ import (
 type accountsFlags struct {
 	projector    string
 	removalDelay time.Duration
+	workers      int
 }
 
 func (f *accountsFlags) bind(flags *pflag.FlagSet) {
 	f.projector, f.removalDelay = "projector", controller.DefaultRemovalDelay
 	flags.Var(text{&f.projector, isServiceAccount}, "projector-service-account", "ServiceAccount that is granted each account Secret by name")
 	flags.Var(span{&f.removalDelay, time.Second}, "accounts-removal-delay", "how long an account must have been undeclared before its Secret and password are deleted")
+	f.bindDeprecated(flags)
 }
 
 func accountsCommand() *cobra.Command {
 	kubernetes, house, limits, accounts := &clusterFlags{}, &houseFlags{}, &limitFlags{}, &accountsFlags{}
 	return running(&cobra.Command{
 		Use:   "accounts",
-		Short: "Make and remove account Secrets as applications come, change and go",
-		Long: `accounts makes a Secret for each account of each application, in the namespaces
-that mintlog was let into, and removes it with the account. It locks nobody out:
-what ran before keeps its password until somebody asks for a new one.
+		Short: "Run the controller that creates and deletes account Secrets",
+		Long: `accounts creates a Secret for each account that an AccountSet or HelmRelease
+declares in an enrolled namespace, and deletes it when the account is removed.
+An account that predates mintlog keeps its password until it is minted.
 
-Of several replicas one works at a time, the one that holds the Lease
-mintlog-accounts. If it dies, another follows within 15 seconds.`,
+Replicas elect a leader through the mintlog-accounts Lease. If the leader fails,
+another replica replaces it within 15 seconds.`,
 		Example: `  mintlog accounts --namespace mintlog`,
 	}, func(_ context.Context, p runtime) ([]part, error) {
 		return accounts.parts(p, house, limits, kubernetes, true)
@@ -45,6 +47,9 @@ mintlog-accounts. If it dies, another follows within 15 seconds.`,
 
 // parts are the caches of the accounts role and the role, which may be one of several replicas.
 func (f *accountsFlags) parts(p runtime, house *houseFlags, limits *limitFlags, kubernetes *clusterFlags, replicas bool) ([]part, error) {
+	if err := f.validate(); err != nil {
+		return nil, err
+	}
 	log := p.log.With("part", "accounts")
 	c, err := kubernetes.connect("accounts")
 	if err != nil {
@@ -56,10 +61,10 @@ func (f *accountsFlags) parts(p runtime, house *houseFlags, limits *limitFlags, 
 	}
 	role := controller.New(controller.Options{
 		Cluster: caches, Client: c.client, Webhooks: askWebhooks(p, "accounts"), Namespace: house.namespace, Projector: f.projector,
-		Limits: limits.Limits, RemovalDelay: f.removalDelay, Random: rand.Reader, Log: log, Registerer: p.registry,
+		Workers: f.workers, Limits: limits.Limits, RemovalDelay: f.removalDelay, Random: rand.Reader, Log: log, Registerer: p.registry,
 	})
 	run := part(role.Run)
-	if replicas {
+	if p.leader.enabled(replicas) {
 		if run, err = elected(p, house.namespace, c.config, run); err != nil {
 			return nil, err
 		}

@@ -1,34 +1,29 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	apiruntime "k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
-	"sigs.k8s.io/yaml"
 
-	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/cmd/internal/definitioncheck"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/webhook"
 )
 
 func definitionsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "definitions",
-		Short: "Start and check ApplicationDefinitions",
+		Short: "Create and check ApplicationDefinitions",
 	}
 	c.AddCommand(definitionsInitCommand(), definitionsCheckCommand())
 	return c
@@ -36,225 +31,157 @@ func definitionsCommand() *cobra.Command {
 
 // checkFlags say which definitions are checked, and for which application.
 type checkFlags struct {
-	cluster         bool
-	kubernetes      clusterFlags
-	values, release string
+	cluster, strict, askWebhooks       bool
+	kubernetes                         clusterFlags
+	limits                             limitFlags
+	values, release, namespace, output string
 }
 
 func definitionsCheckCommand() *cobra.Command {
-	var f checkFlags
+	f := checkFlags{output: "table"}
 	c := &cobra.Command{
 		Use:   "check FILE… | --cluster",
-		Short: "Say what is wrong with definitions, and which accounts they yield",
-		Long: `check reads the block spec.credentials of ApplicationDefinitions as mintlog
-does, and compares it with the kind's openAPISchema. It changes nothing. It
-prints for each whether its kind is served and what a stored password looks
-like, and for an application its accounts, their Secrets, and why one is
-refused. Webhooks are not asked.
+		Short: "Validate definitions and list the accounts they yield",
+		Long: `check validates spec.credentials of ApplicationDefinitions. It prints whether
+each kind is served and how its passwords are stored. For an application, it
+lists the accounts, their Secrets, and the reason for any refusal. It changes
+nothing and calls no webhooks.
 
-Name files in YAML or JSON, or "-" for standard input; other objects in them are
-passed over. --values is a file with an application's values: what stands in its
-HelmRelease's spec.values.
+Files are YAML or JSON, and "-" is standard input. Other objects in them are
+ignored. --cluster checks a cluster's definitions, HelmReleases and AccountSets
+instead, and needs permission to list them.
 
---cluster checks the definitions and applications of a cluster. It needs the
-rights of an administrator.
-
-The exit status is 1 if anything is wrong. An account of the platform's own is
-not.`,
-		Example: `  mintlog definitions check wiki.yaml
+The exit code is 1 if there is a problem. A path or value that the kind's
+openAPISchema lacks is a warning, unless you pass --strict.`,
+		Example: `  mintlog definitions check wiki.yaml --strict
   mintlog definitions check wiki.yaml --values values.yaml --release wiki-docs
   helm template ./platform | mintlog definitions check -
-  mintlog definitions check --cluster`,
-		RunE: func(c *cobra.Command, paths []string) error { return f.run(c, paths) },
+  mintlog definitions check --cluster -o json`,
+		RunE: f.run,
 	}
 	flags := c.Flags()
 	f.kubernetes.bindPerson(flags)
+	f.limits.bind(flags)
+	f.bindDeprecated(flags)
 	flags.BoolVar(&f.cluster, "cluster", false, "check the definitions and applications of a cluster")
-	flags.StringVar(&f.values, "values", "", `file with an application's values, YAML or JSON; "-" for standard input`)
+	flags.BoolVar(&f.strict, "strict", false, "treat warnings as problems")
+	flags.StringVar(&f.values, "values", "", `file with an application's spec.values, YAML or JSON; "-" for standard input`)
 	flags.StringVar(&f.release, "release", "", "name of the application's HelmRelease; default: the definition's prefix and \"example\"")
+	flags.VarP(text{&f.output, oneOf("table", "json")}, "output", "o", "output format: table or json")
 	return c
 }
 
-func (f *checkFlags) run(c *cobra.Command, paths []string) error {
-	var subjects []subject
-	var err error
+func (f *checkFlags) run(c *cobra.Command, paths []string) (err error) {
+	check := &definitioncheck.Check{Limits: f.limits.Limits, Strict: f.strict}
+	if f.askWebhooks {
+		check.Webhooks = webhook.New(webhook.Options{})
+	}
 	switch {
 	case f.cluster && (len(paths) > 0 || f.values != "" || f.release != ""):
-		return errors.New("--cluster: the definitions and applications are a cluster's, or those of files")
+		return errors.New("--cluster cannot be combined with files, --values or --release")
 	case f.cluster:
-		subjects, err = f.clusterSubjects(c.Context())
+		err = f.readCluster(c.Context(), check, c.ErrOrStderr())
 	case len(paths) == 0:
-		return errors.New("name the files with ApplicationDefinitions, \"-\" for standard input, or give --cluster")
+		return errors.New(`name the files with ApplicationDefinitions ("-" for standard input), or pass --cluster`)
+	case f.values == "-" && slices.Contains(paths, "-"):
+		return errors.New("standard input can be read only once")
 	default:
-		subjects, err = f.fileSubjects(c.InOrStdin(), paths)
+		err = f.readFiles(c.InOrStdin(), paths, check)
 	}
 	if err != nil {
 		return err
 	}
-	found := checkSubjects(c.Context(), subjects)
-	if err := found.print(c.OutOrStdout()); err != nil {
-		return err
+	report := check.Run(c.Context())
+	write := report.WriteTables
+	if f.output == "json" {
+		write = report.WriteJSON
+	}
+	err = write(c.OutOrStdout())
+	for _, u := range report.Unreadable {
+		err = errors.Join(err, fmt.Errorf("%s: %s", u.From, u.Problem))
 	}
 	switch {
-	case found.problems > 0:
-		return fmt.Errorf("problems that were found: %d", found.problems)
-	case !f.cluster && !found.hasBlock:
-		return errors.New("no ApplicationDefinition with a block spec.credentials was found")
+	case err != nil:
+		return err
+	case report.Problems > 0:
+		return fmt.Errorf("problems found: %d", report.Problems)
+	case !f.cluster && !slices.ContainsFunc(check.Subjects, func(s definitioncheck.Subject) bool { return s.HasBlock }):
+		return errors.New("no ApplicationDefinition with spec.credentials was found")
 	}
 	return nil
 }
 
-// A subject is a definition with the applications that it is checked for.
-type subject struct {
-	*informers.Definition
-	schema   string // of its kind's values, as the ApplicationDefinition has it
-	releases []*informers.Release
-	recorded map[types.NamespacedName]string // the usernames that account Secrets hold; nil: the applications are in no cluster
-}
-
-func newSubject(u *unstructured.Unstructured) subject {
-	schema, _, _ := unstructured.NestedString(u.Object, "spec", "application", "openAPISchema")
-	return subject{Definition: informers.ReadDefinition(u), schema: schema}
-}
-
-// clusterSubjects are a cluster's definitions with their applications, both by name.
-func (f *checkFlags) clusterSubjects(ctx context.Context) ([]subject, error) {
+func (f *checkFlags) readCluster(ctx context.Context, check *definitioncheck.Check, stderr io.Writer) error {
 	c, err := f.kubernetes.connect("definitions")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	definitions, err := c.list(ctx, informers.DefinitionResource, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	releases, err := c.list(ctx, informers.ReleaseResource, accountsecret.KindLabel)
-	if err != nil {
-		return nil, err
+	if err != nil && !apierrors.IsNotFound(err) {
+		return err
 	}
-	recorded := map[types.NamespacedName]string{}
-	if err := c.accountSecrets(ctx, func(s *corev1.Secret) {
-		recorded[types.NamespacedName{Namespace: s.Namespace, Name: s.Name}] = string(s.Data[corev1.BasicAuthUsernameKey])
-	}); err != nil {
-		return nil, err
+	sets, errSets := c.list(ctx, informers.AccountSetResource, "")
+	check.Secrets = map[string][]*corev1.Secret{}
+	errSecrets := c.accountSecrets(ctx, func(s *corev1.Secret) {
+		kept := accountsecret.New(accountsecret.Application{}, s.Name, accountsecret.Username(s), nil)
+		check.Secrets[s.Namespace] = append(check.Secrets[s.Namespace], kept)
+	})
+	for _, err := range []error{errSets, errSecrets} {
+		if apierrors.IsForbidden(err) && !f.strict { // 0.1.0 needed neither permission
+			fmt.Fprintln(stderr, "warning: the check is incomplete:", err)
+		} else if err != nil && !apierrors.IsNotFound(err) {
+			return err
+		}
 	}
 	byKind := map[string][]*informers.Release{}
-	for _, u := range releases {
-		r := informers.ReadRelease(u)
-		byKind[r.Kind] = append(byKind[r.Kind], r)
+	add := func(objects []*unstructured.Unstructured, read func(*unstructured.Unstructured) *informers.Release) {
+		for _, u := range objects {
+			r := read(u)
+			byKind[r.Kind] = append(byKind[r.Kind], r)
+		}
 	}
-	var subjects []subject
+	add(releases, informers.ReadRelease)
+	add(sets, informers.ReadAccountSet)
 	for _, u := range definitions {
-		s := newSubject(u)
-		s.releases, s.recorded = byKind[s.Kind], recorded
-		subjects = append(subjects, s)
+		s := definitioncheck.NewSubject(u, "")
+		s.Applications = byKind[s.Kind]
+		check.Subjects = append(check.Subjects, s)
 	}
-	return subjects, nil
+	return nil
 }
 
-// fileSubjects are the definitions in files, each with the application of --values.
-func (f *checkFlags) fileSubjects(stdin io.Reader, paths []string) ([]subject, error) {
-	values := map[string]any{}
+func (f *checkFlags) readFiles(stdin io.Reader, paths []string, check *definitioncheck.Check) (err error) {
+	var values map[string]any
 	if f.values != "" {
-		var err error
-		if values, err = readValues(stdin, f.values); err != nil {
-			return nil, err
+		if values, err = definitioncheck.ReadValues(stdin, f.values); err != nil {
+			return fmt.Errorf("--values %s: %w", f.values, err)
 		}
 	}
-	var subjects []subject
 	for _, path := range paths {
-		definitions, err := readDefinitions(stdin, path)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
+		definitions, unreadable := definitioncheck.ReadDefinitions(stdin, path)
+		check.Unreadable = append(check.Unreadable, unreadable...)
 		for _, u := range definitions {
-			s := newSubject(u)
+			s := definitioncheck.NewSubject(u, path)
 			if f.values != "" || f.release != "" {
 				prefix, _, _ := unstructured.NestedString(u.Object, "spec", "release", "prefix")
 				name := cmp.Or(f.release, prefix+"example")
-				s.releases = []*informers.Release{{Namespace: "tenant-example", Name: name, Kind: s.Kind, Application: strings.TrimPrefix(name, prefix), Values: values}}
+				s.Applications = []*informers.Release{{Namespace: f.namespace, Name: name, Kind: s.Kind, Application: strings.TrimPrefix(name, prefix), Values: values}}
 			}
-			subjects = append(subjects, s)
+			check.Subjects = append(check.Subjects, s)
 		}
 	}
-	return subjects, nil
+	return nil
 }
 
-// readDefinitions are the ApplicationDefinitions of a file, those in lists among them.
-func readDefinitions(stdin io.Reader, path string) (definitions []*unstructured.Unstructured, err error) {
-	content, err := readInput(stdin, path)
-	if err != nil {
-		return nil, err
+// readDefinitions returns the ApplicationDefinitions of a file, or an error if any of it cannot be read.
+func readDefinitions(stdin io.Reader, path string) ([]*unstructured.Unstructured, error) {
+	definitions, unreadable := definitioncheck.ReadDefinitions(stdin, path)
+	if len(unreadable) > 0 {
+		return nil, errors.New(unreadable[0].Problem)
 	}
-	var take func(o apiruntime.Object) error
-	take = func(o apiruntime.Object) error {
-		u := o.(*unstructured.Unstructured)
-		if u.IsList() {
-			return u.EachListItem(take)
-		}
-		if kind := u.GroupVersionKind(); kind.Kind == "ApplicationDefinition" && kind.Group == informers.DefinitionResource.Group {
-			definitions = append(definitions, u)
-		}
-		return nil
-	}
-	documents := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(content)))
-	for number := 1; ; number++ {
-		text, err := documents.Read()
-		if errors.Is(err, io.EOF) {
-			return definitions, nil
-		}
-		var object map[string]any
-		if err == nil {
-			object, err = decodeYAML(text)
-		}
-		if err == nil {
-			err = take(&unstructured.Unstructured{Object: object})
-		}
-		if err != nil {
-			return nil, fmt.Errorf("document %d: %w", number, err)
-		}
-	}
-}
-
-// readValues is an application's values. An error quotes nothing of them.
-func readValues(stdin io.Reader, path string) (map[string]any, error) {
-	content, err := readInput(stdin, path)
-	if err != nil {
-		return nil, fmt.Errorf("--values: %w", err)
-	}
-	values, err := decodeYAML(content)
-	if err != nil {
-		return nil, fmt.Errorf("--values %s: it is no YAML of one object, or has a key twice", path)
-	}
-	if whole := (&unstructured.Unstructured{Object: values}).GetKind(); whole != "" && values["apiVersion"] != nil {
-		field := "spec"
-		if whole == "HelmRelease" {
-			field = "spec.values"
-		}
-		return nil, fmt.Errorf("--values %s: this is a whole %s; give what stands in its %s alone", path, printable.Name(whole), field)
-	}
-	if values == nil {
-		values = map[string]any{}
-	}
-	return values, nil
-}
-
-// readInput is a file, or standard input for "-".
-func readInput(stdin io.Reader, path string) ([]byte, error) {
-	if path == "-" {
-		return io.ReadAll(stdin)
-	}
-	return os.ReadFile(path)
-}
-
-// decodeYAML is a document as the API server would hand it out: whole numbers are integers.
-func decodeYAML(text []byte) (map[string]any, error) {
-	document, err := yaml.YAMLToJSONStrict(text)
-	if err != nil {
-		return nil, err
-	}
-	var object map[string]any
-	if err := utiljson.Unmarshal(document, &object); err != nil {
-		return nil, errors.New("it is no object")
-	}
-	return object, nil
+	return definitions, nil
 }

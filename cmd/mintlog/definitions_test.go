@@ -38,7 +38,7 @@ func TestACheckOfDefinitionsPrintsWhatStandsInTheGoldenFiles(t *testing.T) {
 		if problems == "" {
 			require.NoError(t, err)
 		} else {
-			require.EqualError(t, err, "problems that were found: "+problems)
+			require.EqualError(t, err, "problems found: "+problems)
 		}
 		if *update {
 			require.NoError(t, os.WriteFile(filepath.Join(definitionsData, golden+".table"), []byte(out), 0o600))
@@ -81,27 +81,34 @@ func TestACheckFailsExactlyWhenSomethingIsWrongWithADefinition(t *testing.T) {
 	good := file("good.yaml", definition)
 	f("", definition, "-")
 	f("", "", good, file("other.yaml", strings.Replace(definition, "kind: A,", "kind: B,", 1)))
-	f("problems that were found: 2", definition, good, "-") // one kind, two definitions
+	f("problems found: 2", definition, good, "-") // one kind, two definitions
 	f("", `{"apiVersion": "v1", "kind": "List", "items": [{"apiVersion": "cozystack.io/v1alpha1", "kind": "ApplicationDefinition", "metadata": {"name": "a"},`+
 		`"spec": {"application": {"kind": "A", "openAPISchema": "{}"}, "credentials": {"format": {"name": "scram-sha-256", "parameters": {"iterations": 8192}}, "accounts": [{"kind": "ValuesMap", "path": "users"}]}}}]}`, "-")
-	f("no ApplicationDefinition with a block", "", "-")
-	f("no ApplicationDefinition with a block", "kind: ConfigMap\n", "-")
-	f("no ApplicationDefinition with a block", strings.Replace(definition, "credentials", "credential", 1), "-")
-	f("problems that were found: 1", strings.Replace(definition, "sha256", "rot13", 1), "-")
-	f("problems that were found: 1", strings.Replace(definition, "'{}'", `'{"properties": {"visitors": {"type": "object"}}}'`, 1), "-") // its path is no value
+	f("no ApplicationDefinition with spec.credentials", "", "-")
+	f("no ApplicationDefinition with spec.credentials", "kind: ConfigMap\n", "-")
+	f("no ApplicationDefinition with spec.credentials", strings.Replace(definition, "credentials", "credential", 1), "-")
+	f("problems found: 1", strings.Replace(definition, "sha256", "rot13", 1), "-")
+	notInSchema := strings.Replace(definition, "'{}'", `'{"properties": {"visitors": {"type": "object"}}}'`, 1)
+	f("", notInSchema, "-", "--values", file("values.yaml", "users: {app: {}}\n"))
+	f("problems found: 1", notInSchema, "-", "--strict")
+	many := "users: {" + strings.Join(sandbox.Users(201), ": {}, ") + ": {}}"
+	f("problems found: 1", many, good, "--values", "-")
+	f("", many, good, "--values", "-", "--accounts-per-application=201")
+	f("must contain one YAML document", "users: {a: {}}\n---\nusers: {b: {}}\n", good, "--values", "-")
+	f("only once", definition, "-", "--values", "-")
 	f("-: document 2: ", definition+"---\n{", "-")
-	f("-: document 2: it is no object", definition+"---\n- a\n", "-")
+	f("-: document 2: must be an object", definition+"---\n- a\n", "-")
 	f("-: document 1: ", strings.Replace(definition, "metadata:", "kind: Twice\nmetadata:", 1), "-")
 	f("missing.yaml", definition, "-", filepath.Join(t.TempDir(), "missing.yaml"))
-	f("problems that were found: 1", "", good, "--values", file("values.yaml", "users: [app]\n"))
-	f("problems that were found: 1", strings.Replace(definition, "accounts:", "valuesPath: '_hashes.{username}', accounts:", 1), "-", "--values", file("values.yaml", "users: {app: {}}\n_hashes: {app: x}\n"))
+	f("problems found: 1", "", good, "--values", file("values.yaml", "users: [app]\n"))
+	f("problems found: 1", strings.Replace(definition, "accounts:", "valuesPath: '_hashes.{username}', accounts:", 1), "-", "--values", file("values.yaml", "users: {app: {}}\n_hashes: {app: x}\n"))
 	f("", "", good, "--values", file("values.yaml", ""))
 	f("--values", "", good, "--values", filepath.Join(t.TempDir(), "missing.yaml"))
-	f("it is no YAML of one object, or has a key twice", "", good, "--values", file("values.yaml", "- hunter2\n"))
-	f("it is no YAML of one object, or has a key twice", "", good, "--values", file("values.yaml", "hunter2: 1\nhunter2: 2\n"))
-	f("this is a whole HelmRelease; give what stands in its spec.values alone", "", good, "--values",
+	f("must be an object", "", good, "--values", file("values.yaml", "- hunter2\n"))
+	f("line 2: duplicate key", "", good, "--values", file("values.yaml", "hunter2: 1\nhunter2: 2\n"))
+	f("only the spec.values of the HelmRelease", "", good, "--values",
 		file("values.yaml", "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nspec: {values: {users: {}}}\n"))
-	f("this is a whole Postgres; give what stands in its spec alone", "", good, "--values", file("values.yaml", "apiVersion: apps.cozystack.io/v1alpha1\nkind: Postgres\nspec: {users: {}}\n"))
+	f("only the spec of the Postgres", "", good, "--values", file("values.yaml", "apiVersion: apps.cozystack.io/v1alpha1\nkind: Postgres\nspec: {users: {}}\n"))
 	f("name the files", "")
 	f("--cluster", "", "--cluster", good)
 	f("--cluster", "", "--cluster", "--values", good)
@@ -160,6 +167,8 @@ func TestACheckOfAClusterLooksAtAllItsDefinitionsAndApplications(t *testing.T) {
 	}
 	_, err = servers.InstallRelease(t.Context(), sandbox.TenantAcme, "Postgres", "broken", map[string]any{"users": []any{"app"}})
 	require.NoError(t, err)
+	_, err = servers.Apply(t.Context(), elsewhere, sandbox.AccountSet("Postgres", "shop", "blue"))
+	require.NoError(t, err)
 	taken := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: "postgres-orders.bob-smith.account", Labels: map[string]string{accountsecret.Label: "true"}},
 		Type:       corev1.SecretTypeBasicAuth, StringData: map[string]string{"username": "bob-smith", "password": "x"},
@@ -168,15 +177,24 @@ func TestACheckOfAClusterLooksAtAllItsDefinitionsAndApplications(t *testing.T) {
 	require.NoError(t, err)
 
 	out, err := runDefinitions(t, "", "--cluster", "--kubeconfig", servers.Kubeconfig(sandbox.ClusterAdmin, 0))
-	require.EqualError(t, err, "problems that were found: 3")
+	require.EqualError(t, err, "problems found: 3")
 	assert.Regexp(t, `Redis\s+redis\s+<none>\s+no spec.credentials`, out)
 	assert.Regexp(t, `Wiki\s+wiki\s+<none>\s+not served: spec.credentials.format.name: Unsupported value: "rot13"`, out)
 	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-broken\s+<none>\s+<none>\s+<none>\s+<none>\s+the accounts are not known: spec.credentials.accounts\[0\]: the value at users is no map`, out)
 	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-orders\s+app\s+app\s+postgres-orders.app.account\s+<none>\s+served`, out)
 	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-orders\s+Bob.Smith\s+Bob.Smith\s+<none>\s+<none>\s+refused: .*the Secret of its name holds another username`, out)
 	assert.Regexp(t, `Postgres\s+tenant-elsewhere\s+postgres-orders\s+app\s+app\s+postgres-orders.app.account\s+<none>\s+served`, out)
+	assert.Regexp(t, `shop.blue.account\s+<none>\s+served`, out)
 	assert.NotContains(t, out, "note:")
 
 	_, err = runDefinitions(t, "", "--cluster", "--kubeconfig", servers.Kubeconfig("jane", 0))
 	require.ErrorContains(t, err, "list applicationdefinitions")
+}
+
+func TestTheReadyMadeDefinitionsPassTheStrictCheck(t *testing.T) {
+	files, err := filepath.Glob("../../deploy/definitions/*.yaml")
+	require.NoError(t, err)
+	out, err := runDefinitions(t, "users: {blue: {}}", append(files, "--strict", "--values", "-", "--release", "orders")...)
+	require.NoError(t, err, out)
+	assert.Equal(t, len(files), strings.Count(out, "orders.blue.account"))
 }

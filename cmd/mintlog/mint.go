@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -28,6 +30,10 @@ type mintFlags struct {
 	retention         time.Duration
 	shutdownDelay     time.Duration
 	attribution       string
+	deadline          time.Duration
+	frontProxyNames   []string
+	lastChangeMetric  bool
+	verbosity         int
 }
 
 // Values of --attribution: when a password may change.
@@ -44,18 +50,26 @@ const defaultRetention = 30 * 24 * time.Hour
 const patience = 2 * time.Second
 
 func (f *mintFlags) bind(flags *pflag.FlagSet) {
-	f.bindAddress, f.attribution, f.retention = "0.0.0.0", eventual, defaultRetention
+	f.bindAddress, f.attribution, f.retention, f.deadline = "0.0.0.0", eventual, defaultRetention, credential.Settling
 	flags.Var(text{&f.bindAddress, isHost}, "bind-address", "address the credentials API listens on")
 	flags.Uint16Var(&f.port, "secure-port", 6443, "port of the credentials API")
-	flags.Var(text{&f.certFile, isFile}, "tls-cert-file", "serving certificate, PEM; a changed file is taken over without a restart")
+	flags.Var(text{&f.certFile, isFile}, "tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
 	flags.Var(text{&f.keyFile, isFile}, "tls-private-key-file", "key of the serving certificate, PEM")
-	flags.Var(span{&f.retention, credential.Settling}, "retention", "how long the audit log is kept: an older change without a name is Expired, not Unattributed")
-	flags.Var(span{&f.shutdownDelay, 0}, "shutdown-delay", "how long to go on serving after SIGTERM, not ready any more")
-	flags.Var(text{&f.attribution, oneOf(eventual, strict, exceptImpersonated)}, "attribution", "eventual: a password changes at once, and the audit log says a moment later who asked; strict: it changes only when the log has said so, and never for kubectl --as; strict-except-impersonated: for kubectl --as too, whose name then follows later")
+	flags.StringSliceVar(&f.frontProxyNames, "front-proxy-names", nil, "common names of kube-apiserver's front-proxy client certificate; used if kube-apiserver has no --requestheader-allowed-names")
+	flags.Var(span{&f.retention, credential.Settling}, "retention", "retention of the audit log; an older operation without an audit event is Expired instead of Unattributed")
+	flags.Var(span{&f.deadline, time.Second}, "attribution-deadline", "how long an operation stays Pending without its audit event before it is reported as Unattributed")
+	flags.Var(span{&f.shutdownDelay, 0}, "shutdown-delay", "how long to keep serving after SIGTERM while reporting not ready")
+	flags.Var(text{&f.attribution, oneOf(eventual, strict, exceptImpersonated)}, "attribution", "eventual: change the password at once and attribute it afterwards; strict: wait until the audit log records the request, and refuse impersonated requests; strict-except-impersonated: also accept impersonated requests, and attribute them afterwards")
+	f.bindDeprecated(flags)
 }
 
 func (f *mintFlags) validate() error {
-	return unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are needed: kube-apiserver calls the credentials API over TLS")
+	return errors.Join(
+		unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are needed: kube-apiserver calls the credentials API over TLS"),
+		unless(f.deadline <= f.retention, "--attribution-deadline must not exceed --retention"),
+		unless(!slices.Contains(f.frontProxyNames, ""), "--front-proxy-names must not contain an empty name"),
+		f.validateDeprecated(),
+	)
 }
 
 func mintCommand() *cobra.Command {
@@ -63,11 +77,12 @@ func mintCommand() *cobra.Command {
 	return running(&cobra.Command{
 		Use:   "mint",
 		Short: "Serve the credentials API behind kube-apiserver",
-		Long: `mint serves credentials.cozystack.io: the view of accounts, mint and revoke. It
-takes requests from kube-apiserver's front proxy alone and needs a serving
-certificate that the APIService trusts. With --nats, which is optional, it also
-says if a change without a name lies in a missing part of the log, and
---attribution=strict can wait for the log.`,
+		Long: `mint serves the credentials.cozystack.io API: get, list, mint and revoke. It
+accepts requests only from kube-apiserver's front proxy, and needs a serving
+certificate that the APIService trusts.
+
+--nats is optional. It enables --attribution=strict, and Gap findings for
+operations that fall into a missing part of the audit log.`,
 		Example: `  mintlog mint --tls-cert-file tls.crt --tls-private-key-file tls.key`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		gaps := &knownGaps{}
@@ -102,7 +117,7 @@ func (f *mintFlags) parts(p runtime, house *houseFlags, limits *limitFlags, gaps
 	}
 	log := p.log.With("part", "mint")
 	p.watchExpiry("mint", f.certFile, first)
-	if err := server.LogKubernetes(p.log); err != nil {
+	if err := errors.Join(server.LogKubernetes(p.log), f.applyVerbosity()); err != nil {
 		return nil, err
 	}
 	c, err := kubernetes.connect("mint")
@@ -115,11 +130,12 @@ func (f *mintFlags) parts(p runtime, house *houseFlags, limits *limitFlags, gaps
 	}
 	storage := credential.New(credential.Options{
 		Cluster: caches, Limits: limits.Limits, Client: c.client.CoreV1(), Webhooks: askWebhooks(p, "mint"), Random: rand.Reader, Now: time.Now,
+		AttributionDeadline: f.deadline, OmitLastChangeMetric: !f.lastChangeMetric,
 		Retention: f.retention, Gaps: gaps, Witness: witness, Log: log, Registerer: p.registry,
 	})
 	s, err := server.New(server.Options{
 		Address:  net.JoinHostPort(f.bindAddress, strconv.Itoa(int(f.port))),
-		CertFile: f.certFile, KeyFile: f.keyFile, Config: c.config, Storage: storage,
+		CertFile: f.certFile, KeyFile: f.keyFile, Config: c.config, Storage: storage, FrontProxyNames: f.frontProxyNames,
 		Ready:         map[string]func() error{"caches": synced(caches)},
 		ShutdownDelay: f.shutdownDelay, Log: log, Registerer: p.registry,
 	})

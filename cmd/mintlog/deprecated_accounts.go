@@ -1,0 +1,50 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/mint/controller"
+	"github.com/mintlog/mintlog/mint/server"
+)
+
+// The flags that accounts, mint and definitions check had in 0.1.0.
+
+func (f *accountsFlags) bindDeprecated(flags *pflag.FlagSet) {
+	flags.IntVar(&f.workers, "accounts-workers", controller.DefaultWorkers, "number of applications reconciled concurrently")
+	deprecateFlags(flags, "the default rarely needs changing", "accounts-workers")
+}
+
+func (f *accountsFlags) validate() error {
+	return unless(f.workers >= 1, "--accounts-workers must be at least 1")
+}
+
+func (f *mintFlags) bindDeprecated(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.lastChangeMetric, "last-change-metric", true, "export one series per account with the time of its last change")
+	deprecateFlags(flags, "drop the series with metric relabeling instead", "last-change-metric")
+	flags.IntVar(&f.verbosity, "kubernetes-verbosity", -1, "verbosity of the Kubernetes libraries")
+	deprecateFlags(flags, "use --log-level instead", "kubernetes-verbosity")
+}
+
+func (f *mintFlags) validateDeprecated() error {
+	if f.verbosity < -1 || f.verbosity > server.MaxVerbosity {
+		return fmt.Errorf("--kubernetes-verbosity must be from 0 to %d: higher levels log passwords", server.MaxVerbosity)
+	}
+	return nil
+}
+
+// applyVerbosity overrides the verbosity that --log-level implies, if --kubernetes-verbosity is set.
+func (f *mintFlags) applyVerbosity() error {
+	if f.verbosity < 0 {
+		return nil
+	}
+	return server.SetKubernetesVerbosity(f.verbosity)
+}
+
+func (f *checkFlags) bindDeprecated(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.askWebhooks, "ask-webhooks", false, "call the webhooks of sources and formats")
+	deprecateFlags(flags, "test webhooks with kubectl credentials mint --dry-run instead", "ask-webhooks")
+	flags.StringVar(&f.namespace, "namespace", "tenant-example", "namespace of the application, as sent to webhooks")
+	deprecateFlags(flags, "it matters only with --ask-webhooks", "namespace")
+}
