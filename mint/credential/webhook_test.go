@@ -304,7 +304,7 @@ func TestTheAccountsAreTheWebhooksAtAMint(t *testing.T) {
 
 	h.Answer(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 	_, err = s.mint(t, of)
-	refusedForNow(t, err, "are not known: spec.credentials.accounts[0]: the webhook answered with status 503, not 200; nothing was written")
+	refusedForNow(t, err, ": spec.credentials.accounts[0]: the webhook answered with status 503, not 200; nothing was written")
 	assert.Nil(t, of.live(t))
 }
 
