@@ -24,7 +24,8 @@ type enrolFlags struct {
 
 func (f *enrolFlags) bind(flags *pflag.FlagSet) {
 	f.kubernetes.bindPerson(flags)
-	flags.BoolVar(&f.dryRun, "dry-run", false, "ask kube-apiserver, and change nothing")
+	f.kubernetes.bindDeprecatedIdentities(flags)
+	flags.BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the server without applying them")
 }
 
 func (f *enrolFlags) open(ctx context.Context) (*enrolment.Enroller, error) {
@@ -32,7 +33,7 @@ func (f *enrolFlags) open(ctx context.Context) (*enrolment.Enroller, error) {
 	if err != nil {
 		return nil, err
 	}
-	identities, err := enrolment.Find(ctx, c.client)
+	identities, err := f.kubernetes.findIdentities(ctx, c)
 	return &enrolment.Enroller{Client: c.client, Identities: identities, DryRun: f.dryRun}, err
 }
 
@@ -64,16 +65,14 @@ func enrollCommand() *cobra.Command {
 	var f enrolFlags
 	c := &cobra.Command{
 		Use:   "enroll NAMESPACE…",
-		Short: "Let mintlog make and serve the accounts of namespaces",
-		Long: `enroll binds the ClusterRoles mintlog-mint and mintlog-accounts in each
-namespace, to the mint server and the accounts role. There they can then read
-every Secret: RBAC cannot narrow a list to account Secrets. It runs with your
-rights: you must be allowed to write RoleBindings there, and to bind these roles
-or hold what they grant.
+		Short: "Authorize mintlog to manage the accounts in namespaces",
+		Long: `enroll binds the mintlog-mint and mintlog-accounts ClusterRoles to the mint
+server and the accounts controller in each namespace. Both can then read every
+Secret there, because RBAC cannot restrict a list to account Secrets.
 
-Done twice it changes nothing. A tenant's chart can render the two RoleBindings
-itself, under the same names: by them the mint server and the accounts role find
-the namespace.`,
+You need permission to write RoleBindings in the namespace, and either to bind
+these roles or to do what they grant. The command is idempotent. A tenant's
+chart can create the two RoleBindings instead.`,
 		Example: `  mintlog enroll tenant-acme tenant-beta
   mintlog enroll tenant-acme --dry-run`,
 		Args: someNamespaces,
@@ -93,15 +92,13 @@ func unenrollCommand() *cobra.Command {
 	var f enrolFlags
 	c := &cobra.Command{
 		Use:   "unenroll NAMESPACE…",
-		Short: "Take mintlog out of namespaces",
-		Long: `unenroll deletes the RoleBindings of the mint server and the accounts role in
-each namespace, and after them the grants of the projector, each RoleBinding
-before its Role. It runs with your rights.
+		Short: "Remove mintlog's access to namespaces",
+		Long: `unenroll deletes the RoleBindings of the mint server and the accounts controller
+in each namespace, and then the projector's RoleBindings and Roles. It runs with
+your permissions.
 
-Account Secrets stay, and the passwords in them go on working: delete the
-Secrets yourself if they must not (it takes the break-glass group while the
-admission policies are in force). A RoleBinding that a tenant's chart renders
-comes back with its next upgrade.`,
+Account Secrets remain and their passwords keep working. A RoleBinding that
+belongs to a chart returns with that chart's next upgrade.`,
 		Example: `  mintlog unenroll tenant-acme --dry-run
   mintlog unenroll tenant-acme`,
 		Args: someNamespaces,
@@ -127,10 +124,10 @@ func enrolledCommand() *cobra.Command {
 	var f enrolFlags
 	c := &cobra.Command{
 		Use:   "enrolled",
-		Short: "List the namespaces that mintlog is let into",
-		Long: `enrolled lists the namespaces where mint server or accounts role are bound, how
-many applications the projector is granted there, and whoever else holds one of
-the roles.`,
+		Short: "List the enrolled namespaces",
+		Long: `enrolled lists the namespaces in which the mint server or the accounts
+controller is bound. GRANTS counts the applications that the projector can
+access. OTHERS lists any other subject that holds one of the two roles.`,
 		Example: `  mintlog enrolled`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			e, err := f.open(c.Context())
@@ -149,6 +146,7 @@ the roles.`,
 		},
 	}
 	f.kubernetes.bindPerson(c.Flags())
+	f.kubernetes.bindDeprecatedIdentities(c.Flags())
 	return noArguments(c)
 }
 
