@@ -38,6 +38,22 @@ func Bound(e *event.Event) {
 	for i := range e.SourceIPs {
 		e.SourceIPs[i] = cut(e.SourceIPs[i], maxID)
 	}
+	if e.ObjectRef != nil {
+		boundObject(e)
+	}
+	if status := e.ResponseStatus; status != nil {
+		status.Status, status.Reason = cut(status.Status, maxID), cut(status.Reason, maxID)
+		status.Details.UID = cut(status.Details.UID, maxID)
+		status.Message = cut(status.Message, maxMessage)
+	}
+	for key, value := range e.Annotations {
+		if len(value) > maxMessage {
+			e.Annotations[key] = cut(value, maxMessage)
+		}
+	}
+}
+
+func boundObject(e *event.Event) {
 	for _, s := range []*string{
 		&e.ObjectRef.APIGroup, &e.ObjectRef.APIVersion, &e.ObjectRef.Resource, &e.ObjectRef.Subresource,
 		&e.ObjectRef.Namespace, &e.ObjectRef.UID,
@@ -45,13 +61,6 @@ func Bound(e *event.Event) {
 		*s = cut(*s, maxName)
 	}
 	boundName(e)
-	if status := e.ResponseStatus; status != nil {
-		status.Status, status.Reason = cut(status.Status, maxID), cut(status.Reason, maxID)
-		status.Message = cut(status.Message, maxMessage)
-	}
-	for key, value := range e.Annotations {
-		e.Annotations[key] = cut(value, maxMessage)
-	}
 }
 
 // boundURI keeps whether the URI asks for a dry run.
@@ -59,9 +68,9 @@ func boundURI(e *event.Event) {
 	if len(e.RequestURI) <= maxURI {
 		return
 	}
-	dry := e.DryRun()
+	dry := e.DryRunInURI()
 	e.RequestURI = cut(e.RequestURI, maxURI-len("?&dryRun=All"))
-	if dry && !e.DryRun() {
+	if dry && !e.DryRunInURI() {
 		if !strings.Contains(e.RequestURI, "?") {
 			e.RequestURI += "?"
 		}

@@ -10,6 +10,7 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/mintlog/mintlog/ingest/internal/rawjson"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -21,7 +22,7 @@ const (
 	DuplicateKey = "duplicate_key"
 	// InvalidUTF8: kube-apiserver writes none, but for a patch that a client sent, which it writes as it came.
 	InvalidUTF8 = "invalid_utf8"
-	// Incomplete: an event of ours without audit id, stage or times.
+	// Incomplete: an event of ours without audit id, stage, times or user.
 	Incomplete = "incomplete"
 )
 
@@ -49,17 +50,18 @@ func Reason(err error) string {
 // eventStart is what every line of kube-apiserver's begins with. It cannot stand inside a JSON string.
 var eventStart = []byte(`{"kind":"Event"`)
 
-const reasonAnnotation = "authorization.k8s.io/reason"
-
 // Decode decodes one audit event and reports whether it is ours: a request for a mint or revoke at any stage, or at a final
-// stage a write of an account Secret, a change of a KMSSecret or a write of a Secret from a KMS. A line that cannot be ours
-// is not decoded, so it gives no error whatever it holds; nor does an event with another object or verb. The event keeps
-// nothing of the line. Its strings and lists are bounded: what is longer is cut and ends in its length and digest.
-func Decode(line []byte) (event.Event, bool, error) {
-	if !couldBeOurs(line) || !likely(line) && isOthers(line) {
+// stage a deletecollection of Secrets,
+// a write of an account Secret, a change of a KMSSecret or a write of a Secret from a KMS. A line that cannot be ours
+// is not decoded, so it gives no error whatever it holds; nor does an event with another object or verb. The event does
+// not alias the line. Its strings and lists are bounded: what is longer is cut and ends in its length and digest.
+func Decode(line []byte) (event.Event, bool, error) { return Streamed.decodeCandidate(line) }
+
+func (s *Selection) decodeCandidate(line []byte) (event.Event, bool, error) {
+	if s.index(line) == len(line) || s.excludes != nil && s.excludes(line) {
 		return event.Event{}, false, nil
 	}
-	return decode(line)
+	return s.decode(line)
 }
 
 // maxResynchronisations bounds the work that a hostile line can cause.
@@ -72,8 +74,12 @@ const maxResynchronisations = 64
 // After the first unreadable byte only an event that fills the rest of the line counts: in the torn part something
 // that looks like an event may be a body that a client sent.
 func Salvage(line []byte, found func(event.Event)) (lost int, err error) {
+	return Streamed.salvage(line, found)
+}
+
+func (s *Selection) salvage(line []byte, found func(event.Event)) (lost int, err error) {
 	take := func(text []byte) error {
-		e, ours, err := Decode(text)
+		e, ours, err := s.decodeCandidate(text)
 		if ours {
 			found(e)
 		}
@@ -92,11 +98,13 @@ func Salvage(line []byte, found func(event.Event)) (lost int, err error) {
 	}
 	start := whole
 	for range maxResynchronisations {
-		why := take(line[start:])
-		if why == nil {
-			return start - whole, err
+		if !endsBeforeBodyValue(line[whole:start]) {
+			why := take(line[start:])
+			if why == nil {
+				return start - whole, err
+			}
+			err = cmp.Or(err, why)
 		}
-		err = cmp.Or(err, why)
 		next := bytes.Index(line[start+1:], eventStart)
 		if next < 0 {
 			break
@@ -104,6 +112,13 @@ func Salvage(line []byte, found func(event.Event)) (lost int, err error) {
 		start += 1 + next
 	}
 	return len(line) - whole, err
+}
+
+// endsBeforeBodyValue reports whether what follows torn can be a value in a body. A client that knows where lines are
+// truncated can make such a value fill the rest of the line.
+func endsBeforeBodyValue(torn []byte) bool {
+	torn = bytes.TrimSpace(torn)
+	return bytes.Contains(torn, []byte(`Object":`)) && strings.IndexByte(":,[", torn[len(torn)-1]) >= 0
 }
 
 // firstValue is the JSON value that line begins with, empty if there is none.
@@ -116,9 +131,16 @@ func firstValue(line []byte) []byte {
 }
 
 // decode is Decode without the look beforehand.
-func decode(line []byte) (event.Event, bool, error) {
-	e, err := unmarshal(line)
-	if err != nil || !matches(&e) {
+func (s *Selection) decode(line []byte) (event.Event, bool, error) {
+	var e event.Event
+	var err error
+	if !decodeCompact(line, &e) {
+		e, err = unmarshal(line)
+	}
+	if err == nil && e.ObjectRef == nil && rawjson.Get(line, "objectRef.resource", "objectRef_resource") != nil {
+		err = &DecodeError{Reason: Incomplete, Detail: "objectRef was flattened"}
+	}
+	if err != nil || !s.matches(&e) {
 		return event.Event{}, false, err
 	}
 	if missing := missingField(&e); missing != "" {
@@ -153,18 +175,13 @@ var lenient = jsonv2.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.Allow
 
 // withoutBodies is an event with null in the place of the objects that were sent and answered.
 func withoutBodies(line []byte) []byte {
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(line), lenient)
-	_, err := decoder.ReadToken()
 	var bare []byte
-	copied := int64(0)
-	for err == nil && decoder.PeekKind() == '"' {
-		var name jsontext.Token
-		name, err = decoder.ReadToken()
-		isBody := name.String() == "requestObject" || name.String() == "responseObject"
-		behind := decoder.InputOffset()
-		if err = cmp.Or(err, decoder.SkipValue()); err == nil && isBody {
-			bare = append(append(bare, line[copied:behind]...), ":null"...)
-			copied = decoder.InputOffset()
+	copied := 0
+	for name, value := range rawjson.Members(line) {
+		if string(name) == "requestObject" || string(name) == "responseObject" {
+			start := cap(line) - cap(value) // value is a slice of line
+			bare = append(append(bare, line[copied:start]...), "null"...)
+			copied = start + len(value)
 		}
 	}
 	return append(bare, line[copied:]...)
@@ -174,9 +191,9 @@ func withoutBodies(line []byte) []byte {
 func shape(err error) string {
 	if wrong, ok := errors.AsType[*jsonv2.SemanticError](err); ok && wrong.JSONPointer != "" {
 		field, _, _ := strings.Cut(string(wrong.JSONPointer[1:]), "/") // one that an event has
-		return field + " is of another type"
+		return field + " has the wrong type"
 	}
-	return "no JSON"
+	return "invalid JSON"
 }
 
 // matches reports whether the event is ours, by its decoded object and never by its URI.
@@ -184,7 +201,7 @@ func matches(e *event.Event) bool {
 	if _, request := e.Operation(); request {
 		return true
 	}
-	return (e.IsWrite() || e.IsKMS()) && (e.Stage == event.ResponseComplete || e.Stage == event.Panic)
+	return (e.IsWrite() || e.IsKMS() || e.IsCollectionDelete()) && (e.Stage == event.ResponseComplete || e.Stage == event.Panic)
 }
 
 func missingField(e *event.Event) string {
@@ -197,22 +214,31 @@ func missingField(e *event.Event) string {
 		return "requestReceivedTimestamp"
 	case !event.Plausible(e.StageTimestamp):
 		return "stageTimestamp"
+	case e.User.Username == "" && (e.Stage == event.RequestReceived || e.Decision() == "allow" || LacksDecision(e)):
+		return "user in an allowed request" // only a failed authentication has none
 	}
 	return ""
 }
 
-// reduce drops what nothing needs, and bounds the rest. Annotations other than the authorizer's may hold patches of
+// LacksDecision reports whether a successful request has no authorization decision. kube-apiserver always records one, so
+// a shipper has renamed or dropped the annotation.
+func LacksDecision(e *event.Event) bool {
+	status := e.ResponseStatus
+	return status != nil && status.Code/100 == 2 && status.Message != event.ClosedEarly && e.Annotations[event.DecisionAnnotation] == ""
+}
+
+// reduce drops what nothing needs, and bounds the rest. Other annotations may hold patches of
 // objects, and the message of a refused write of a Secret may quote what is stored in it.
 func reduce(e *event.Event) {
 	e.Source = ""
 	e.RequestReceivedTimestamp = e.RequestReceivedTimestamp.UTC()
 	e.StageTimestamp = e.StageTimestamp.UTC()
 	for key := range e.Annotations {
-		if key != event.DecisionAnnotation && key != reasonAnnotation {
+		if !event.KeepsAnnotation(key) {
 			delete(e.Annotations, key)
 		}
 	}
-	if (e.IsWrite() || e.IsKMS()) && e.ResponseStatus != nil && e.ResponseStatus.Message != event.ClosedEarly {
+	if _, request := e.Operation(); !request && e.ResponseStatus != nil && e.ResponseStatus.Message != event.ClosedEarly {
 		e.ResponseStatus.Message = ""
 	}
 	Bound(e)

@@ -99,6 +99,11 @@ func TestOnlyRequestsForOperationsAndWritesOfAccountSecretsAreOurs(t *testing.T)
 	f(false, write, `"name":"postgres-orders.app.account"`, `"name":"postgres-orders-credentials"`)
 	f(false, write, `"resource":"secrets"`, `"resource":"configmaps"`)
 
+	collection := []string{`/postgres-orders.app.account`, ``, `"name":"postgres-orders.app.account",`, ``, `"verb":"update"`, `"verb":"deletecollection"`}
+	f(true, write, collection...)
+	f(false, write, append(collection, `"resource":"secrets"`, `"resource":"pods"`)...)
+	f(false, mint, `"apiGroup":"credentials.cozystack.io"`, `"apiGroup":"core.cozystack.io"`)
+
 	kms := []string{`postgres-orders.app.account","uid"`, `orders","uid"`, `"sourceIPs"`, `"userAgent":"secrets.lux.network/orders zap://kms:9999/a?env=b","sourceIPs"`}
 	f(true, write, kms...)
 	f(false, write, append(kms, `"verb":"update"`, `"verb":"get"`)...)
@@ -142,6 +147,8 @@ func TestHostileLinesAreErrorsWithAReason(t *testing.T) {
 	f(Malformed, mint+mint)
 	f(Malformed, "[]credentials.cozystack.io")
 	f(Incomplete, mint, `"auditID":"6f7f9c66-16d5-4c4b-8b43-7cf2a5f0a1de",`, ``)
+	f(Incomplete, mint, `"user":{"username":"jane",`, `"user_username":"jane","other":{`)
+	f(Incomplete, mint, `"objectRef":{"resource":"credentials",`, `"objectRef.resource":"credentials","other":{`)
 	f(Incomplete, mint, `"stage":"ResponseComplete",`, ``)
 	f(Incomplete, mint, `"requestReceivedTimestamp":"2026-08-21T10:00:00.000001Z",`, ``)
 	f(Incomplete, mint, `"2026-08-21T10:00:00.011002Z"`, `null`)
@@ -151,10 +158,11 @@ func TestHostileLinesAreErrorsWithAReason(t *testing.T) {
 
 func TestWhatAClientSentInABodySpoilsNoEventAndMakesNoneOfOurs(t *testing.T) {
 	for name, body := range map[string]string{
-		"bytes that are no UTF-8":    "{\"a\":\"" + event.Group + "\xff\"},\"responseObject\":\"\xc3\"",
-		"a key twice":                `{"a":"` + event.Group + `","a":1}`,
-		"half a surrogate pair":      `{"a":"` + event.Group + `\ud800"}`,
-		"what looks like a decision": `{"objectRef":{"apiGroup":"` + event.Group + `","apiGroup":"x"},"b":"\u0061"}`,
+		"bytes that are no UTF-8":                  "{\"a\":\"" + event.Group + "\xff\"},\"responseObject\":\"\xc3\"",
+		"more nesting than the JSON library takes": strings.Repeat("[", 20_000) + `"` + event.Group + `"` + strings.Repeat("]", 20_000),
+		"a key twice":                              `{"a":"` + event.Group + `","a":1}`,
+		"half a surrogate pair":                    `{"a":"` + event.Group + `\ud800"}`,
+		"what looks like a decision":               `{"objectRef":{"apiGroup":"` + event.Group + `","apiGroup":"x"},"b":"\u0061"}`,
 	} {
 		line := with(t, write, `"responseStatus"`, `"requestObject":`+body+`,"responseStatus"`)
 		e, ours, err := Decode([]byte(line))
@@ -212,11 +220,11 @@ func TestThePrefilterDropsNothingThatFullDecodingMatches(t *testing.T) {
 	pick := func(of ...string) string { return escaped(random, of[random.IntN(len(of))]) }
 	matched, escapedMatches := 0, 0
 	for range 30_000 {
-		line := fmt.Sprintf(`{"auditID":"a","stage":"%s","verb":"%s","objectRef":{"apiGroup":"%s","resource":"%s","subresource":"%s","namespace":"%s","name":"%s"},`+
+		line := fmt.Sprintf(`{"auditID":"a","user":{"username":"u"},"stage":"%s","verb":"%s","objectRef":{"apiGroup":"%s","resource":"%s","subresource":"%s","namespace":"%s","name":"%s"},`+
 			`"requestReceivedTimestamp":"2026-08-21T10:00:00Z","stageTimestamp":"2026-08-21T10:00:00Z"}`,
 			pick("ResponseComplete", "RequestReceived"), pick("create", "update"), pick(event.Group, event.Group, ""),
 			pick("credentials", "secrets"), pick("mint", "revoke", ""), pick("n"), pick("a", "b.account", "c.d.account"))
-		_, ours, err := decode([]byte(line))
+		_, ours, err := Streamed.decode([]byte(line))
 		require.NoError(t, err)
 		if !ours {
 			continue
@@ -256,6 +264,7 @@ func TestTheEventBehindATornLineIsFound(t *testing.T) {
 	f([]string{"second00"}, len(body)+len(`,"x":1`), body+`,"x":1`+second)
 	f([]string{"second00"}, len(body), body+second)
 	f(nil, len(body)+1, body+",")
+	f(nil, len(body), body) // truncated where the client expected it
 }
 
 func TestAHostileTornLineCostsLittle(t *testing.T) {
@@ -324,7 +333,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(write))
 	f.Add([]byte(mint[:500] + mint))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		e, ours, err := decode(line)
+		e, ours, err := Streamed.decode(line)
 		if err != nil {
 			var decode *DecodeError
 			require.True(t, errors.As(err, &decode))

@@ -17,7 +17,7 @@ import (
 // A Publisher stores events durably.
 type Publisher interface {
 	// Publish returns nil only when every event is durably stored. After an error some of them may be: whoever calls
-	// it publishes them again, and the events' identities tell the repetition.
+	// it publishes them again, and the events' identities tell the repetition. The caller may reuse the slice afterwards.
 	Publish(ctx context.Context, events []event.Event) error
 }
 

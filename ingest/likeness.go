@@ -12,16 +12,14 @@ import (
 
 // What an event of ours holds as strings, and in what others can hold the same without being ours.
 var (
-	operations = [][]byte{[]byte(`"mint"`), []byte(`"revoke"`)}
-	secrets    = []byte(`"secrets"`)
-	writes     = [][]byte{[]byte(`"create"`), []byte(`"update"`), []byte(`"patch"`), []byte(`"delete"`)}
-	bodies     = []byte(`Object":{`)
+	writes = [][]byte{[]byte(`"create"`), []byte(`"update"`), []byte(`"patch"`), []byte(`"delete"`), []byte(`"deletecollection"`)}
+	bodies = []byte(`Object":{`)
 )
 
-// likely reports whether a line that could be ours probably is. It is a guess, from strings alone.
+// likely reports whether a line that could be ours probably is. It is a guess, from its verb and its length.
 func likely(line []byte) bool {
-	asks := containsAny(line, operations) || bytes.Contains(line, secrets) && containsAny(line, writes)
-	return asks && !bytes.Contains(line, bodies)
+	_, verb, _ := bytes.Cut(line, []byte(`b":`)) // the rarest part of "verb":
+	return len(line) <= maxCompact && containsAny(verb[:min(len(verb), 20)], writes) && !bytes.Contains(line, bodies)
 }
 
 func containsAny(line []byte, needles [][]byte) bool {

@@ -59,7 +59,7 @@ func FuzzLikeness(f *testing.F) {
 	f.Add([]byte(mint))
 	f.Add([]byte(write))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		if _, ours, _ := decode(line); ours {
+		if _, ours, _ := Streamed.decode(line); ours {
 			require.False(t, isOthers(line), "%s", line)
 		}
 	})

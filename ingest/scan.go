@@ -3,12 +3,14 @@ package ingest
 import (
 	"bytes"
 	"io"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
 )
 
 // Defaults of a Scanner, in bytes.
 const (
 	DefaultChunk   = 256 << 10
-	DefaultMaxLine = 8 << 20
+	DefaultMaxLine = envelope.MaxEvent
 )
 
 // A Scanner reads an audit log and picks the lines out of it that could be ours. It takes the log in chunks, one call
@@ -75,6 +77,11 @@ func (s *Scanner) Consumed() []byte { return s.consumed }
 // line break, and with the line's offset. The line is valid during the call only. The source's error is returned as it
 // is, after all that came with it.
 func (s *Scanner) Read(found func(line []byte, offset int64)) error {
+	return s.ReadBlock(s.candidates(found))
+}
+
+// ReadBlock is Read for an Extractor: it calls found once, with all the whole lines of the chunk.
+func (s *Scanner) ReadBlock(found func(block []byte, offset int64)) error {
 	s.consumed = nil
 	s.makeRoom()
 	n, err := s.source.Read(s.buffer[s.end:])
@@ -93,7 +100,10 @@ func (s *Scanner) Read(found func(line []byte, offset int64)) error {
 }
 
 // Finish ends the log: what follows the last line break is taken for a line. Nothing may be read afterwards.
-func (s *Scanner) Finish(found func(line []byte, offset int64)) {
+func (s *Scanner) Finish(found func(line []byte, offset int64)) { s.FinishBlock(s.candidates(found)) }
+
+// FinishBlock is Finish after ReadBlock.
+func (s *Scanner) FinishBlock(found func(block []byte, offset int64)) {
 	s.consumed = nil
 	if s.start == s.end && s.skipped.bytes == 0 {
 		return
@@ -108,7 +118,7 @@ func (s *Scanner) Finish(found func(line []byte, offset int64)) {
 
 // consume takes the whole lines up to end, a place in the buffer. While it calls what was found, Offset and Consumed
 // are behind all of them.
-func (s *Scanner) consume(end int, found func(line []byte, offset int64)) {
+func (s *Scanner) consume(end int, found func(block []byte, offset int64)) {
 	s.consumed = s.buffer[s.start:end]
 	began, long := s.offset, s.skipped
 	rest := 0 // of the line that is too long
@@ -122,13 +132,19 @@ func (s *Scanner) consume(end int, found func(line []byte, offset int64)) {
 	if long.bytes > 0 {
 		s.tellOversized(began, long.bytes, long.couldBeOurs)
 	}
-	eachCandidate(block, func(line []byte, at int) {
-		if len(line) > s.MaxLine {
-			s.tellOversized(offset+int64(at), int64(len(line))+1, true)
-			return
-		}
-		found(line, offset+int64(at))
-	})
+	found(block, offset)
+}
+
+func (s *Scanner) candidates(found func(line []byte, offset int64)) func(block []byte, offset int64) {
+	return func(block []byte, offset int64) {
+		eachCandidate(block, func(line []byte, at int) {
+			if len(line) > s.MaxLine {
+				s.tellOversized(offset+int64(at), int64(len(line))+1, true)
+				return
+			}
+			found(line, offset+int64(at))
+		})
+	}
 }
 
 func (s *Scanner) tellOversized(offset, length int64, couldBeOurs bool) {
