@@ -6,23 +6,34 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/file"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
 // ingestFlags say which audit logs are followed.
-type ingestFlags struct{ auditLogs []string }
+type ingestFlags struct {
+	auditLogs []string
+	format    string
+}
 
 func (f *ingestFlags) bind(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.auditLogs, "audit-log", nil, "audit log file of a kube-apiserver, or a pattern like '/var/log/*/audit.log', which also finds logs that come later; repeatable")
+	flags.StringArrayVar(&f.auditLogs, "audit-log", nil, "audit log file of a kube-apiserver, or a pattern such as '/var/log/*/audit.log', which also matches files created later; repeatable")
+	bindLogFormat(flags, &f.format, "audit-log-format", "envelope of the lines in the audit log files", envelope.FileFormats())
+}
+
+func bindLogFormat(flags *pflag.FlagSet, format *string, name, usage string, formats []string) {
+	*format = string(envelope.Plain)
+	flags.Var(text{format, oneOf(formats...)}, name, usage+": "+strings.Join(formats, ", "))
 }
 
 func (f *ingestFlags) validate() error {
-	return unless(len(f.auditLogs) > 0 && !slices.Contains(f.auditLogs, ""), "--audit-log is needed: the names in every history come from it")
+	return unless(len(f.auditLogs) > 0 && !slices.Contains(f.auditLogs, ""), "--audit-log is required: changes are attributed from the audit log")
 }
 
 func ingestCommand() *cobra.Command {
@@ -30,10 +41,9 @@ func ingestCommand() *cobra.Command {
 	c := running(&cobra.Command{
 		Use:   "ingest",
 		Short: "Follow the audit log files of kube-apiservers and publish to the stream",
-		Long: `ingest follows audit log files through rotation and restarts, and publishes the
-requests for credentials and the writes of account Secrets in them. Its
-checkpoint moves only behind an acknowledged publish. It needs --audit-log and
---nats.`,
+		Long: `ingest follows audit log files through rotation and restarts, and publishes mint
+and revoke requests and writes of account Secrets. Its checkpoint advances only
+after the stream acknowledges them. --audit-log and --nats are required.`,
 		Example: `  mintlog ingest --audit-log /var/log/audit/kube/audit.log --nats nats://nats:4222`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		s, err := where.open(ctx, p)
@@ -53,7 +63,7 @@ func (f *ingestFlags) parts(p runtime, s *stream.Stream, state string) ([]part, 
 		return nil, fmt.Errorf("--state: %w", err)
 	}
 	tailer, err := file.New(file.Options{
-		Paths: f.auditLogs, Checkpoint: filepath.Join(state, "ingest.json"), Publisher: s, Gaps: s,
+		Paths: f.auditLogs, Format: envelope.Format(f.format), Checkpoint: filepath.Join(state, "ingest.json"), Publisher: s, Gaps: s,
 		Log: p.log.With("part", "ingest"), Registerer: p.registry,
 	})
 	if err != nil {

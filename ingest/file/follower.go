@@ -1,7 +1,6 @@
 package file
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -25,8 +24,9 @@ type follower struct {
 	log    *slog.Logger
 	awake  chan struct{} // holds one element when the log is to be looked at
 
-	counters *counters
-	onLine   func(line []byte, offset int64) // found
+	counters  *counters
+	extractor *ingest.Extractor
+	onLine    func(block []byte, offset int64) // extract
 
 	files    []*segment      // held open until they are read to their end, oldest first; the first is being read
 	last     *place          // the end of the one before, until something was read of the next
@@ -44,7 +44,7 @@ type follower struct {
 	changed    atomic.Bool   // files have come or gone
 	looked     time.Time     // at which files there are
 	batch      []event.Event // was found, and is not published
-	batchLines int           // bytes of their lines
+	batchLines int           // bytes of the chunks that they were in
 	recall     func()        // ends the scout that is out; nil if none is
 	ahead      int64         // bytes that were read since the last time that all was published
 	unsaved    bool          // something was read that the checkpoint does not know
@@ -55,6 +55,8 @@ type follower struct {
 	failing    bool // the last step failed
 	warnings   int  // about lines since the last one that was logged
 	warned     time.Time
+
+	warnedOfDecision bool
 }
 
 func newFollower(t *Tailer, path string) *follower {
@@ -62,7 +64,7 @@ func newFollower(t *Tailer, path string) *follower {
 		path: path, source: ingest.Source("file", path), tailer: t, log: t.options.Log.With("path", path),
 		counters: t.metrics.begin(path), awake: make(chan struct{}, 1), read: map[string]bool{},
 	}
-	f.onLine = f.found
+	f.extractor, f.onLine = f.newExtractor(), f.extract
 	return f
 }
 
@@ -112,11 +114,11 @@ func (f *follower) report(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
 		f.count(f.tailer.metrics.readFailures, 1)
 		if !f.failing {
-			f.log.Error("The audit log cannot be read; trying again", "error", err)
+			f.log.Error("The audit log cannot be read; retrying", "error", err)
 		}
 		f.failing = true
 	} else if f.failing && len(f.files) > 0 {
-		f.log.Info("The audit log is read again")
+		f.log.Info("The audit log is readable again")
 		f.failing = false
 	}
 }
@@ -210,7 +212,10 @@ func (f *follower) noteRead(s *segment, before int64) {
 		return
 	}
 	f.ahead, f.unsaved = f.ahead+n, true
-	f.counters.lines.Add(float64(bytes.Count(s.scanner.Consumed(), []byte{'\n'})))
+	if !f.extractor.Format.IsPlain() {
+		f.behind = 0
+		return // noteTime has seen the times
+	}
 	f.resolve(s.trail.offset)
 	f.behind = 0
 	if t := lastTime(s.trail.tail); !t.IsZero() {
@@ -232,38 +237,11 @@ func (f *follower) settle(ctx context.Context) bool {
 
 // save moves the checkpoint to the place, unless something before it is not published, or missing and not recorded.
 func (f *follower) save() {
-	if f.ahead > 0 || f.loss != nil || len(f.gaps) > 0 {
+	if f.ahead > 0 || f.loss != nil || len(f.gaps) > 0 || f.extractor.Pending() {
 		return
 	}
 	f.tailer.checkpoints.set(f.path, state{Place: f.place(), Time: f.seen, Read: maps.Clone(f.read)})
 	f.unsaved, f.saved = false, time.Now()
-}
-
-// found decodes a line that could be ours into the batch.
-func (f *follower) found(line []byte, offset int64) {
-	lost, err := ingest.Salvage(line, func(e event.Event) {
-		e.Source = f.source
-		f.batch = append(f.batch, e)
-		f.counters.matched.Inc()
-	})
-	f.batchLines += len(line)
-	if err == nil {
-		return
-	}
-	reason := ingest.Reason(err)
-	f.count(f.tailer.metrics.decodeErrors, 1, reason)
-	if lost < len(line) {
-		reason = torn
-	}
-	f.drop(offset, int64(lost), reason, err)
-	f.unusable(offset, int64(len(line)), int64(lost), reason)
-}
-
-func (f *follower) tellOversized(offset, length int64, couldBeOurs bool) {
-	f.drop(offset, length, oversized, nil)
-	if couldBeOurs {
-		f.unusable(offset, length, length, oversized)
-	}
 }
 
 // close gives the files up.
@@ -281,7 +259,7 @@ func (f *follower) noteMissing(missing bool) {
 	switch {
 	case !missing:
 		if f.told {
-			f.log.Info("The audit log is there")
+			f.log.Info("Found the audit log")
 		}
 		f.missing, f.told = time.Time{}, false
 	case f.missing.IsZero():
@@ -289,8 +267,8 @@ func (f *follower) noteMissing(missing bool) {
 	}
 	if missing && !f.told && (len(f.files) == 0 || now.Sub(f.missing) >= rotationTime) {
 		f.told = true
-		f.log.Warn("There is no audit log at this path. If kube-apiserver writes one, the path is mistyped, or the file was "+
-			"deleted while it was written: then restart kube-apiserver", "deleted_file_is_read", len(f.files) > 0)
+		f.log.Warn("There is no audit log at this path. Check the path; if the file was deleted while kube-apiserver "+
+			"was writing it, restart kube-apiserver", "deleted_file_is_read", len(f.files) > 0)
 	}
 	f.tailer.metrics.tellMissing(f.path, f.told)
 }
@@ -300,7 +278,7 @@ func (f *follower) drop(offset, length int64, reason string, err error) {
 	f.count(f.tailer.metrics.droppedBytes, length, reason)
 	f.warnings++
 	if now := f.tailer.options.Now(); now.Sub(f.warned) >= time.Minute {
-		f.log.Warn("Bytes of the audit log cannot be used", "file", f.files[0].file.Name(), "offset", offset,
+		f.log.Warn("Skipped an unreadable part of the audit log", "file", f.files[0].file.Name(), "offset", offset,
 			"length", length, "reason", reason, "error", err, "since_last_warning", f.warnings)
 		f.warned, f.warnings = now, 0
 	}

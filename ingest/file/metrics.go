@@ -11,9 +11,10 @@ import (
 
 // Why bytes that could have held an event of ours gave none, beside the reasons of ingest.DecodeError.
 const (
-	oversized = "oversized" // a line longer than ingest.DefaultMaxLine
-	torn      = "torn"      // what a crash left of a line, with the next event behind it
-	truncated = "truncated" // the beginning of a line whose rest went when its file was truncated
+	oversized = ingest.Oversized // a line longer than ingest.DefaultMaxLine
+	torn      = ingest.Torn      // what a crash left of a line, with the next event behind it
+	truncated = "truncated"      // the beginning of a line whose rest went when its file was truncated
+	tooLarge  = "too_large"      // stays at zero for existing queries: ingest.Bound makes every event fit the stream
 )
 
 // metrics are those of all logs of a Tailer.
@@ -21,7 +22,7 @@ type metrics struct {
 	readBytes, lines, matched, published, decodeErrors *prometheus.CounterVec
 	droppedBytes                                       *prometheus.CounterVec
 	publishFailures, readFailures, gaps                *prometheus.CounterVec
-	lag, position, missing                             *prometheus.GaugeVec
+	lag, position, missing, wrongFormat                *prometheus.GaugeVec
 	checkpointFailures                                 prometheus.Counter
 }
 
@@ -33,25 +34,27 @@ func newMetrics(registerer prometheus.Registerer, checkpointAge func() time.Dura
 	m := &metrics{
 		readBytes:       counter("read_bytes_total", "Bytes of whole lines read from audit logs, decompressed."),
 		lines:           counter("lines_total", "Lines read from audit logs."),
-		matched:         counter("matched_events_total", "Events that are requests for mints and revokes, or writes of account Secrets."),
-		published:       counter("published_events_total", "Events whose publication was acknowledged."),
-		decodeErrors:    counter("decode_errors_total", "Lines that could have held such an event and could not be decoded.", "reason"),
-		droppedBytes:    counter("dropped_bytes_total", "Bytes that could have held such an event and were given up.", "reason"),
-		publishFailures: counter("publish_failures_total", "Publications that failed and are tried again."),
-		readFailures:    counter("read_failures_total", "Failures to open, list or read an audit log, which are tried again."),
-		gaps:            counter("gaps_total", "Times that a part of an audit log was found to be gone before it was read, or to be unusable where it could have held such an event."),
+		matched:         counter("matched_events_total", "Relevant events: mint and revoke requests, and writes of account Secrets."),
+		published:       counter("published_events_total", "Events that the stream acknowledged."),
+		decodeErrors:    counter("decode_errors_total", "Lines that could not be decoded and may have held a relevant event.", "reason"),
+		droppedBytes:    counter("dropped_bytes_total", "Skipped bytes that may have held a relevant event.", "reason"),
+		publishFailures: counter("publish_failures_total", "Failed attempts to publish. They are retried."),
+		readFailures:    counter("read_failures_total", "Failures to open, list or read an audit log. They are retried."),
+		gaps:            counter("gaps_total", "Gaps found: parts of an audit log that were deleted before they were read, or were unreadable."),
 		lag: auto.NewGaugeVec(prometheus.GaugeOpts{Name: "mintlog_ingest_lag_bytes",
-			Help: "Bytes of an audit log and its rotated files that have not been read."}, []string{"source"}),
+			Help: "Bytes of an audit log and its rotated files that are not yet read and published."}, []string{"source"}),
 		position: auto.NewGaugeVec(prometheus.GaugeOpts{Name: "mintlog_ingest_position_timestamp_seconds",
-			Help: "Until when an audit log has been read, by the time of its last line; what is ours of it is published. While nothing is unread the log is read to its end, however old that is."}, []string{"source"}),
+			Help: "Log time up to which all relevant events are published. It does not advance while the log is idle."}, []string{"source"}),
 		missing: auto.NewGaugeVec(prometheus.GaugeOpts{Name: "mintlog_ingest_missing",
-			Help: "1 while there is no audit log at a path that is to be followed, or nothing that matches a pattern; else 0."}, []string{"source"}),
+			Help: "1 if no file exists at a configured path or matches a configured pattern, otherwise 0."}, []string{"source"}),
+		wrongFormat: auto.NewGaugeVec(prometheus.GaugeOpts{Name: "mintlog_ingest_wrong_format_timestamp_seconds",
+			Help: "When a line last did not fit the configured log format, or 0."}, []string{"source"}),
 		checkpointFailures: auto.NewCounter(prometheus.CounterOpts{Name: "mintlog_ingest_checkpoint_failures_total",
-			Help: "Failures to write the checkpoint, which are tried again."}),
+			Help: "Failures to write the checkpoint. They are retried."}),
 	}
 	auto.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "mintlog_ingest_checkpoint_age_seconds",
-		Help: "For how long something has been published that the checkpoint does not know; 0 when it is up to date.",
+		Help: "How long the checkpoint has been behind the published events, or 0.",
 	}, func() float64 { return checkpointAge().Seconds() })
 	return m
 }
@@ -74,14 +77,15 @@ func (m *metrics) begin(source string) *counters {
 	for _, c := range []*prometheus.CounterVec{m.publishFailures, m.readFailures, m.gaps} {
 		c.WithLabelValues(source)
 	}
-	reasons := []string{ingest.Malformed, ingest.DuplicateKey, ingest.InvalidUTF8, ingest.Incomplete}
+	reasons := []string{ingest.Malformed, ingest.DuplicateKey, ingest.InvalidUTF8, ingest.Incomplete, ingest.WrongFormat}
 	for _, reason := range reasons {
 		m.decodeErrors.WithLabelValues(source, reason)
 	}
-	for _, reason := range append(reasons, oversized, torn, truncated) {
+	for _, reason := range append(reasons, oversized, torn, truncated, tooLarge) {
 		m.droppedBytes.WithLabelValues(source, reason)
 	}
 	m.lag.WithLabelValues(source)
+	m.wrongFormat.WithLabelValues(source)
 	return &counters{
 		readBytes: m.readBytes.WithLabelValues(source), lines: m.lines.WithLabelValues(source),
 		matched: m.matched.WithLabelValues(source), published: m.published.WithLabelValues(source),

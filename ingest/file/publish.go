@@ -32,7 +32,8 @@ func (f *follower) publish(ctx context.Context) bool {
 		return false
 	}
 	f.counters.published.Add(float64(len(f.batch)))
-	f.batch, f.batchLines = nil, 0
+	clear(f.batch)
+	f.batch, f.batchLines = f.batch[:0], 0
 	return true
 }
 
@@ -55,12 +56,22 @@ func (f *follower) persist(ctx context.Context, failure, end string, do func(con
 		}
 		f.count(f.tailer.metrics.publishFailures, 1)
 		if !failing {
-			f.log.Error(failure+"; holding the position and trying again", "error", err)
+			f.log.Error(failure+"; holding the position and retrying", "error", err)
 			failing = true
 		}
 		if err := f.look(); err != nil {
 			f.changed.Store(true)
 		}
+		f.measureStalled()
 		sleep(ctx, delay/2+rand.N(delay))
+	}
+}
+
+// measureStalled keeps the lag growing while nothing can be published. The position is that of the first event that
+// waits, so that it exists even if nothing has been published since the start.
+func (f *follower) measureStalled() {
+	f.measure()
+	if len(f.batch) > 0 {
+		f.tailer.metrics.position.WithLabelValues(f.path).Set(float64(f.batch[0].StageTimestamp.UnixMilli()) / 1e3)
 	}
 }

@@ -27,11 +27,12 @@ type scout struct {
 	path, source string
 	publisher    ingest.Publisher
 
-	files   []io.Reader // that the follower holds open, from where it is: those that come next
-	last    fs.FileInfo // of the file behind which only the log at the path may come
-	opened  *os.File    // the log at the path, if the follower did not hold it
-	scanner *ingest.Scanner
-	found   []event.Event // is not published
+	files     []io.Reader // that the follower holds open, from where it is: those that come next
+	last      fs.FileInfo // of the file behind which only the log at the path may come
+	opened    *os.File    // the log at the path, if the follower did not hold it
+	scanner   *ingest.Scanner
+	extractor ingest.Extractor
+	found     []event.Event // is not published
 }
 
 // scoutAhead has a scout out as long as much is to be published of what clients can cause in any number.
@@ -47,6 +48,7 @@ func (f *follower) scoutAhead(ctx context.Context) {
 		f.recallScout()
 	case f.recall == nil:
 		s := &scout{path: f.path, source: f.source, publisher: f.tailer.options.Publisher}
+		s.extractor = ingest.Extractor{Format: f.extractor.Format, Selection: ingest.Streamed, Event: s.take, Problem: func(ingest.Problem) {}}
 		for _, of := range f.files {
 			if !of.zipped {
 				s.files, s.last = append(s.files, io.NewSectionReader(of.file, of.trail.offset, math.MaxInt64-of.trail.offset)), of.info
@@ -73,7 +75,7 @@ func (f *follower) recallScout() {
 func (s *scout) run(ctx context.Context) {
 	defer func() { _ = s.opened.Close() }()
 	for ctx.Err() == nil {
-		atEnd := s.scanner.Read(s.take) != nil && !s.next()
+		atEnd := s.scanner.ReadBlock(s.extractor.Block) != nil && !s.next()
 		for len(s.found) > 0 && ctx.Err() == nil {
 			if err := s.publisher.Publish(ctx, s.found); err == nil {
 				s.found = nil
@@ -107,13 +109,11 @@ func (s *scout) next() bool {
 	return true
 }
 
-func (s *scout) take(line []byte, _ int64) {
-	_, _ = ingest.Salvage(line, func(e event.Event) {
-		if succeeded(&e) {
-			e.Source = s.source
-			s.found = append(s.found, e)
-		}
-	})
+func (s *scout) take(e event.Event) {
+	if succeeded(&e) {
+		e.Source = s.source
+		s.found = append(s.found, e)
+	}
 }
 
 func succeeded(e *event.Event) bool { return e.Eligible() && e.Outcome() == event.Succeeded }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
 )
 
 // A segment is one file of a log, held open: whatever becomes of its name, it can be read to its end.
@@ -79,13 +80,13 @@ func isDamaged(err error) bool {
 }
 
 // read takes one chunk. At the file's end the error is io.EOF.
-func (s *segment) read(found func(line []byte, offset int64)) error {
+func (s *segment) read(found func(block []byte, offset int64)) error {
 	if s.scanner == nil {
 		if _, err := s.start(nil); err != nil {
 			return err
 		}
 	}
-	err := s.scanner.Read(found)
+	err := s.scanner.ReadBlock(found)
 	s.trail.follow(s.scanner.Consumed(), s.scanner.Offset())
 	if err != nil && !errors.Is(err, io.EOF) && s.zipped {
 		return &damagedError{err}
@@ -96,12 +97,12 @@ func (s *segment) read(found func(line []byte, offset int64)) error {
 // cutOff reports whether what stands behind the last line break is no whole event.
 func (s *segment) cutOff() bool {
 	rest := bytes.TrimSpace(s.scanner.Partial())
-	return !s.zipped && s.scanner.Pending() == int64(len(s.scanner.Partial())) && len(rest) > 0 && !json.Valid(rest)
+	return !s.zipped && s.scanner.Pending() == int64(len(s.scanner.Partial())) && len(rest) > 0 && !json.Valid(rest[envelope.PrefixLength(rest):])
 }
 
 // finish takes what stands behind the last line break.
-func (s *segment) finish(found func(line []byte, offset int64)) {
-	s.scanner.Finish(found)
+func (s *segment) finish(found func(block []byte, offset int64)) {
+	s.scanner.FinishBlock(found)
 	s.trail.follow(s.scanner.Consumed(), s.scanner.Offset())
 }
 

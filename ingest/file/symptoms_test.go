@@ -126,32 +126,6 @@ func TestALogThatIsRotatedWhileItIsLookedForIsFound(t *testing.T) {
 	}
 }
 
-func TestADamagedCheckpointIsReportedAndEverythingIsReadAgain(t *testing.T) {
-	for name, damage := range map[string]func(text string) string{
-		"empty":     func(string) string { return "" },
-		"truncated": func(text string) string { return text[:len(text)/2] },
-		"foreign":   func(string) string { return `{"offset": 1000000}` },
-		"newer":     func(text string) string { return strings.Replace(text, `"version":4`, `"version":5`, 1) },
-		"zeroes":    func(text string) string { return strings.Repeat("\x00", len(text)) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
-			b.append(lines(ids("e", 0, 10))...)
-			b.start()
-			b.arrive(ids("e", 0, 10)...)
-			b.halt()
-			text, err := os.ReadFile(b.options.Checkpoint)
-			require.NoError(t, err)
-			require.NoError(t, os.WriteFile(b.options.Checkpoint, []byte(damage(string(text))), 0o600))
-			b.append(mintLine("later"))
-			b.start()
-			b.arrive(append(append(ids("e", 0, 10), ids("e", 0, 10)...), "later")...)
-			b.halt()
-			require.Contains(t, b.log.String(), "The checkpoint cannot be used")
-		})
-	}
-}
-
 func TestTruncateAndRewriteInPlaceGivesEachEventOnce(t *testing.T) {
 	b := newBench(t)
 	b.append(mintLine("a"), mintLine("b"))
@@ -355,7 +329,7 @@ func TestALogOfAnotherTypeIsAnErrorThatIsToldOnce(t *testing.T) {
 	b.arrive("a")
 	b.halt()
 	require.Equal(t, 1, strings.Count(b.log.String(), "cannot be read"))
-	require.Equal(t, 1, strings.Count(b.log.String(), "is read again"))
+	require.Equal(t, 1, strings.Count(b.log.String(), "is readable again"))
 }
 
 func TestEveryByteAndLineIsCounted(t *testing.T) {

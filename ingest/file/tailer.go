@@ -12,7 +12,7 @@
 // Files are opened when they are seen, ten at most: what is renamed, compressed or deleted then is read all the same.
 //
 // What it cannot see: a file that came and went between two looks while the one before it stayed; one in the middle that
-// somebody deleted while the Tailer was down; what is missing since a checkpoint that somebody deleted or damaged; and lines that are
+// somebody deleted while the Tailer was down; what is missing since a checkpoint that somebody deleted; and lines that are
 // added to a rotated file, which kube-apiserver closes before it renames it.
 package file
 
@@ -32,6 +32,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
 )
 
 const (
@@ -53,6 +54,8 @@ type Options struct {
 	// in it is a pattern as of filepath.Match: every regular file that it matches, now or later, is a log, but for those
 	// that are called like what a log was rotated to.
 	Paths []string
+	// Format is the envelope of every log. It is never detected, because clients influence the content.
+	Format envelope.Format
 	// Checkpoint is the path of the file that holds how far all the logs have been published. Its directory exists,
 	// and no other process uses it.
 	Checkpoint string
@@ -102,7 +105,7 @@ func New(o Options) (*Tailer, error) {
 		if !isPattern(path) {
 			t.add(absolute)
 		} else if _, err := matches(absolute); err != nil {
-			return nil, fmt.Errorf("the pattern of audit logs %s: %w", path, err)
+			return nil, fmt.Errorf("audit log pattern %s: %w", path, err)
 		} else {
 			t.patterns = append(t.patterns, absolute)
 		}
@@ -132,11 +135,11 @@ func (t *Tailer) discover() []*follower {
 	for _, pattern := range t.patterns {
 		paths, err := matches(pattern)
 		if err != nil { // it was none at the start
-			t.options.Log.Error("A pattern of audit logs cannot be matched", "pattern", pattern, "error", err)
+			t.options.Log.Error("Cannot match an audit log pattern", "pattern", pattern, "error", err)
 		}
 		t.metrics.tellMissing(pattern, len(paths) == 0)
 		for _, path := range paths {
-			if path == t.checkpoints.path {
+			if strings.HasPrefix(path, t.checkpoints.path) {
 				continue
 			}
 			if f := t.add(path); f != nil {
@@ -185,7 +188,7 @@ func (t *Tailer) discoverMore(ctx context.Context, found func(*follower)) {
 		case <-t.changed:
 		}
 		for _, f := range t.discover() {
-			f.log.Info("Another audit log is followed")
+			f.log.Info("Following a new audit log")
 			found(f)
 		}
 	}
@@ -222,7 +225,7 @@ func (t *Tailer) saveCheckpoints(ctx context.Context) {
 func (t *Tailer) notify(ctx context.Context) {
 	watcher, err := fsnotify.NewWatcher()
 	if err != nil {
-		t.options.Log.Warn("No notifications of changes: audit logs are polled", "interval", t.options.Poll, "error", err)
+		t.options.Log.Warn("File notifications are unavailable; polling the audit logs", "interval", t.options.Poll, "error", err)
 		return
 	}
 	defer watcher.Close()
