@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/webhook"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -20,24 +21,29 @@ type webhookFlags struct {
 	clientCAFile      string
 	clientNames       []string
 	setAside          string
+	format            string
+	deprecated        deprecatedWebhookFlags
 }
 
 func (f *webhookFlags) bind(flags *pflag.FlagSet) {
 	f.address, f.setAside = ":9443", "/var/lib/mintlog/set-aside"
 	flags.Var(text{&f.address, isAddress}, f.prefix+"address", "address to listen on for audit events")
-	flags.Var(text{&f.certFile, isFile}, f.prefix+"tls-cert-file", "serving certificate, PEM; a changed file is taken over without a restart")
+	flags.Var(text{&f.certFile, isFile}, f.prefix+"tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
 	flags.Var(text{&f.keyFile, isFile}, f.prefix+"tls-private-key-file", "key of the serving certificate, PEM")
-	flags.Var(text{&f.clientCAFile, isFile}, f.prefix+"client-ca-file", "CA of the callers' certificates, PEM; use one that signs for kube-apiservers' webhooks alone")
-	flags.StringArrayVar(&f.clientNames, f.prefix+"client-name", nil, "common name of a caller's certificate that is let in; repeatable; default: all that the CA has signed")
-	flags.Var(text{&f.setAside, isFolder}, f.prefix+"set-aside", "directory for events that cannot be used, the newest 64 MiB; they may hold what your audit policy records")
+	flags.Var(text{&f.clientCAFile, isFile}, f.prefix+"client-ca-file", "CA of the senders' certificates, PEM; use a CA that signs nothing else")
+	flags.StringArrayVar(&f.clientNames, f.prefix+"client-name", nil, "allowed common name of a sender's certificate; repeatable; default: any that the CA signed")
+	flags.Var(text{&f.setAside, isFolder}, f.prefix+"set-aside", "directory for the newest 64 MiB of unreadable events, which can include request bodies")
+	bindLogFormat(flags, &f.format, f.prefix+"format", "envelope of the posted records", envelope.WebhookFormats())
+	f.deprecated.bind(flags, f.prefix)
 }
 
 func (f *webhookFlags) validate() error {
 	flag := "--" + f.prefix
 	return errors.Join(
-		unless(f.clientCAFile != "", flag+"client-ca-file is needed: without it anybody could make up audit events"),
-		unless(!slices.Contains(f.clientNames, ""), flag+"client-name: an empty one is among them"),
-		unless(f.certFile != "" && f.keyFile != "", flag+"tls-cert-file and "+flag+"tls-private-key-file are needed: kube-apiserver sends events over TLS"),
+		unless(f.clientCAFile != "", flag+"client-ca-file is required: without it anyone could forge audit events"),
+		unless(!slices.Contains(f.clientNames, ""), flag+"client-name must not be empty"),
+		unless(f.certFile != "" && f.keyFile != "", flag+"tls-cert-file and "+flag+"tls-private-key-file are required: events are sent over TLS"),
+		f.deprecated.validate(f.prefix),
 	)
 }
 
@@ -47,6 +53,7 @@ func (f *webhookFlags) parts(p runtime, s *stream.Stream) ([]part, error) {
 	p.watchExpiry("webhook-client-ca", f.clientCAFile, last)
 	receiver, err := webhook.New(webhook.Options{
 		Address: f.address, CertFile: f.certFile, KeyFile: f.keyFile, ClientCAFile: f.clientCAFile, ClientNames: f.clientNames,
+		Format: envelope.Format(f.format), SetAsideBytes: f.deprecated.setAsideBytes, RetryAfter: f.deprecated.retryAfter,
 		Publisher: s, Heart: s, SetAside: f.setAside, Log: p.log.With("part", "ingest-webhook"), Registerer: p.registry,
 	})
 	if err != nil {
@@ -60,15 +67,15 @@ func webhookCommand() *cobra.Command {
 	where, receive := &natsFlags{}, &webhookFlags{}
 	return running(&cobra.Command{
 		Use:   "webhook",
-		Short: "Receive audit events from kube-apiservers over HTTPS",
-		Long: `webhook is the receiving end of kube-apiserver's --audit-webhook-config-file,
-for which "mintlog ingest webhook-kubeconfig" prints the file. Each
-kube-apiserver has a path of its own, /audit/<name>, and shows a certificate of
---client-ca-file.
+		Short: "Receive audit events from kube-apiservers or a log shipper over HTTPS",
+		Long: `webhook receives audit events from kube-apiserver's webhook backend (see
+"mintlog ingest webhook-kubeconfig") or from a log shipper (see --format). Each
+sender posts to /audit/<name> with a certificate signed by --client-ca-file.
 
-It answers when the events of ours in a batch are durably published. While the
-stream is down kube-apiserver holds on for about four minutes and then drops
-batches: follow the audit log's files as well where an outage may be longer.`,
+It responds once the relevant events of a batch are durably published.
+kube-apiserver drops a batch after about four minutes if the stream is down, and
+after about 90 seconds if the receiver is. To survive longer outages, also
+follow the audit log files.`,
 		Example: `  mintlog ingest webhook --tls-cert-file tls.crt --tls-private-key-file tls.key --client-ca-file ca.crt \
     --nats nats://nats:4222`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {

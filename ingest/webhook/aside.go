@@ -27,7 +27,7 @@ const (
 
 func openAside(directory string, maxBytes int64) (*aside, error) {
 	if err := os.MkdirAll(directory, 0o700); err != nil {
-		return nil, fmt.Errorf("making the directory for items that are set aside: %w", err)
+		return nil, fmt.Errorf("creating the set-aside directory: %w", err)
 	}
 	return &aside{directory: directory, maxBytes: maxBytes}, nil
 }

@@ -49,5 +49,5 @@ func TestAFullDiskIsAnErrorOfKeepingAlone(t *testing.T) {
 	require.NoError(t, os.RemoveAll(b.options.SetAside))
 	require.Equal(t, 200, b.post(listOf(`"x.account"`, mintItem("1"))).status)
 	require.Equal(t, []string{"1"}, b.published.ids())
-	require.Contains(t, b.log.String(), "cannot be kept either")
+	require.Contains(t, b.log.String(), "Cannot write to the set-aside directory")
 }

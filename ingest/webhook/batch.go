@@ -7,11 +7,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/ingest/textfile"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
 )
 
 // A chunk is how many events, and bytes of their items, are collected before they are published: what bounds a
@@ -26,6 +30,13 @@ const drainTimeout = 5 * time.Second
 
 // keptOfNoList is how much of a body that is no list is kept, in bytes.
 const keptOfNoList = 1 << 20
+
+const (
+	// maxDepth is the nesting from which an item is kept for inspection. No Kubernetes object comes near it.
+	maxDepth = 1000
+	// maxKept is how many items of one batch are written to disk for each reason. All are counted.
+	maxKept = 16
+)
 
 // A refusal is an answer other than 200.
 type refusal struct {
@@ -57,11 +68,11 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 
 func (r *Receiver) serve(w http.ResponseWriter, request *http.Request, name string) *refusal {
 	if !strings.HasPrefix(request.URL.Path, pathPrefix) || CheckName(name) != nil {
-		return &refusal{http.StatusNotFound, wrongPath, errors.New("the path is " + Path("NAME"))}
+		return &refusal{http.StatusNotFound, wrongPath, errors.New("the path must be " + Path("NAME"))}
 	}
 	if request.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		return &refusal{http.StatusMethodNotAllowed, wrongMethod, errors.New("the method is POST")}
+		return &refusal{http.StatusMethodNotAllowed, wrongMethod, errors.New("the method must be POST")}
 	}
 	if refused := r.enter(request.Context()); refused != nil {
 		return refused
@@ -74,13 +85,15 @@ func (r *Receiver) serve(w http.ResponseWriter, request *http.Request, name stri
 	}
 	b := &batch{receiver: r, name: name, setAside: map[string]int{},
 		ctx: context.WithoutCancel(request.Context())} // a caller that went comes back: half a publication helps nobody
-	refused = b.take(body)
+	if refused = b.take(body); refused != nil && refused.reason == bodyTooBig {
+		b.recordLoss()
+	}
 	if len(b.setAside) > 0 {
-		r.options.Log.Warn("Audit events cannot be used and were set aside", "source", b.source(), "reasons", b.setAside,
+		r.options.Log.Warn("Set aside unreadable audit events", "source", b.source(), "reasons", b.setAside,
 			"directory", r.options.SetAside)
 	}
 	if b.keepErr != nil {
-		r.options.Log.Error("Audit events that cannot be used cannot be kept either", "error", b.keepErr)
+		r.options.Log.Error("Cannot write to the set-aside directory", "error", b.keepErr)
 	}
 	return refused
 }
@@ -112,25 +125,30 @@ func (r *Receiver) leave() {
 
 // body is the request's, decompressed. What is sent is limited as well: compressed nothing can be as long as one likes.
 func (r *Receiver) body(w http.ResponseWriter, request *http.Request) (io.Reader, *refusal) {
-	sent := http.MaxBytesReader(w, request.Body, r.limits.body)
+	var sent io.Reader = http.MaxBytesReader(w, request.Body, r.limits.body)
 	switch strings.ToLower(request.Header.Get("Content-Encoding")) {
-	case "", "identity":
-		return sent, nil
+	case "", "identity", "zstd": // textfile detects compression
 	case "gzip":
 		unzipped, err := gzip.NewReader(sent)
 		if err != nil {
 			return nil, bodyError(err)
 		}
-		return http.MaxBytesReader(w, unzipped, r.limits.body), nil
+		sent = http.MaxBytesReader(w, unzipped, r.limits.body)
+	default:
+		return nil, &refusal{http.StatusUnsupportedMediaType, encoding, errors.New("the Content-Encoding must be gzip or zstd")}
 	}
-	return nil, &refusal{http.StatusUnsupportedMediaType, encoding, errors.New("the only compression is gzip")}
+	text, err := textfile.NewReader(sent)
+	if err != nil {
+		return nil, bodyError(err)
+	}
+	return http.MaxBytesReader(w, io.NopCloser(text), r.limits.body), nil
 }
 
 // bodyError says how to answer a body that cannot be read to its end.
 func bodyError(err error) *refusal {
 	var big *http.MaxBytesError
 	if errors.As(err, &big) {
-		return &refusal{http.StatusRequestEntityTooLarge, bodyTooBig, fmt.Errorf("the body is longer than %d bytes", big.Limit)}
+		return &refusal{http.StatusRequestEntityTooLarge, bodyTooBig, fmt.Errorf("the body must be at most %d bytes", big.Limit)}
 	}
 	return &refusal{http.StatusBadRequest, unreadable, fmt.Errorf("reading the body: %w", err)}
 }
@@ -143,9 +161,9 @@ func (r *Receiver) refuse(w http.ResponseWriter, request *http.Request, refused 
 	r.metrics.rejected.WithLabelValues(refused.reason).Inc()
 	switch refused.status {
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
-		w.Header().Set("Retry-After", retryAfter)
+		w.Header().Set("Retry-After", strconv.Itoa(int((r.options.RetryAfter+time.Second-1)/time.Second)))
 	default:
-		r.options.Log.Warn("A batch of audit events was not taken", "caller", request.RemoteAddr, "status", refused.status,
+		r.options.Log.Warn("Rejected a batch of audit events", "caller", request.RemoteAddr, "status", refused.status,
 			"error", refused.err)
 	}
 	if request.ProtoMajor < 2 && refused.reason != stranger {
@@ -157,13 +175,15 @@ func (r *Receiver) refuse(w http.ResponseWriter, request *http.Request, refused 
 
 // A batch is one request's events.
 type batch struct {
-	receiver *Receiver
-	ctx      context.Context
-	name     string        // of the kube-apiserver
-	events   []event.Event // to be published
-	size     int           // of their items, in bytes
-	setAside map[string]int
-	keepErr  error // why something could not be kept
+	receiver  *Receiver
+	ctx       context.Context
+	name      string        // of the kube-apiserver
+	events    []event.Event // to be published
+	size      int           // of their items, in bytes
+	setAside  map[string]int
+	extractor ingest.Extractor
+	looksLike string // the first record that does not fit the format
+	keepErr   error  // why something could not be kept
 }
 
 func (b *batch) source() string { return ingest.Source("webhook", b.name) }
@@ -175,50 +195,85 @@ func (b *batch) source() string { return ingest.Source("webhook", b.name) }
 // and logs the batch as lost, which after a 200 it could not. What came before the spoilt place is published by then,
 // and what follows it is set aside. The same holds for a body beyond the limit, of which the rest is not read.
 func (b *batch) take(body io.Reader) *refusal {
-	items := newList(body)
-	readErr := items.each(b.item)
-	b.receiver.metrics.bodyBytes.Add(float64(items.json.InputOffset()))
+	r := b.receiver
+	b.extractor = ingest.Extractor{Format: r.options.Format, Selection: ingest.Streamed, Event: b.collect, Problem: b.unreadable}
+	records := envelope.NewSplitter(body)
+	readErr := records.Each(b.record)
+	b.extractor.Finish()
+	r.metrics.bodyBytes.Add(float64(records.Offset()))
+	r.metrics.items.Add(float64(b.extractor.Events))
 	switch {
 	case errors.Is(readErr, errNotPublished) || b.publish() != nil:
 		return errNotPublished
-	case readErr == nil:
-		return nil
-	case errors.Is(readErr, errNoList):
-		b.keep(noList, items.rest(keptOfNoList))
-		return &refusal{http.StatusBadRequest, malformed, readErr}
+	case errors.Is(readErr, envelope.ErrSyntax), readErr == nil && records.Offset() == 0:
+		rest, _ := io.ReadAll(io.LimitReader(records.Rest(), keptOfNoList)) // how it ends does not matter
+		b.keep(noList, rest)
+		return &refusal{http.StatusBadRequest, malformed, fmt.Errorf(
+			`invalid JSON after byte %d: the body must be {"items":[…]}, an array, or a sequence of objects`, records.Offset())}
+	case readErr != nil:
+		return bodyError(readErr)
+	case b.extractor.Events == 0 && b.looksLike != "":
+		return &refusal{http.StatusBadRequest, ingest.WrongFormat, fmt.Errorf(
+			"no audit event: the receiver is configured for the format %s, and the body looks like %s", r.options.Format, b.looksLike)}
 	}
-	return bodyError(readErr)
+	return nil
 }
 
-// item takes one element of the list. The only error is that of publishing.
-func (b *batch) item(item []byte) error {
-	b.receiver.metrics.items.Inc()
-	if len(item) > ingest.DefaultMaxLine {
-		b.keep(oversized, item[:ingest.DefaultMaxLine])
-		return nil
+// record takes one element of the list. The only error is that of publishing.
+func (b *batch) record(r envelope.Record) error {
+	if r.Depth > maxDepth {
+		b.keep(tooDeep, r.Text)
 	}
-	e, ours, err := ingest.Decode(item)
-	if err != nil {
-		b.keep(ingest.Reason(err), item)
+	before := len(b.events)
+	if b.extractor.Record(r); len(b.events) > before {
+		b.size += len(r.Text)
 	}
-	if !ours {
-		return nil
-	}
-	b.receiver.metrics.matched.Inc()
-	e.Source = b.source()
-	b.events = append(b.events, e)
-	b.size += len(item)
 	if len(b.events) < chunkEvents && b.size < chunkBytes {
 		return nil
 	}
 	return b.publish()
 }
 
+func (b *batch) collect(e event.Event) {
+	b.receiver.metrics.matched.Inc()
+	e.Source = b.source()
+	b.events = append(b.events, e)
+}
+
+func (b *batch) unreadable(p ingest.Problem) {
+	if p.Mismatch {
+		p.Reason = ingest.WrongFormat
+		b.receiver.metrics.wrongFormat.Set(float64(b.receiver.options.Now().Unix()))
+		if b.looksLike == "" {
+			b.looksLike = envelope.Describe(p.Text)
+		}
+	}
+	b.keep(p.Reason, p.Text)
+}
+
+// recordLoss records a gap for a batch that is too large. Every retry is too, so its last events never arrive.
+func (b *batch) recordLoss() {
+	r := b.receiver
+	if r.options.Heart == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(b.ctx, r.limits.publish)
+	defer cancel()
+	now := r.options.Now()
+	lost := gap.Gap{Source: b.source(), Reason: "a batch exceeded the size limit", From: now.Add(-batchAge).Truncate(time.Minute), Until: now, FoundAt: now}
+	if err := r.options.Heart.RecordGap(ctx, lost); err != nil {
+		r.options.Log.Error("Cannot record the gap of an oversized batch", "error", err)
+	}
+}
+
 // keep sets something aside. Where that fails the batch goes on: the loss of what could not be used is counted.
 func (b *batch) keep(reason string, item []byte) {
 	b.setAside[reason]++
 	b.receiver.metrics.setAside.WithLabelValues(reason).Inc()
-	if err := b.receiver.aside.keep(b.name, reason, item); err != nil {
+	if b.setAside[reason] > maxKept || len(item) == 0 {
+		return
+	}
+	if err := b.receiver.aside.keep(b.name, reason, item[:min(len(item), ingest.DefaultMaxLine)]); err != nil {
 		b.receiver.metrics.setAsideFailures.Inc()
 		b.keepErr = err
 	}
@@ -238,7 +293,7 @@ func (b *batch) publish() error {
 	if err := r.options.Publisher.Publish(ctx, b.events); err != nil {
 		now := r.options.Now()
 		if r.refused.Swap(&now) == nil {
-			r.options.Log.Error("Events cannot be published; kube-apiservers are told to come again", "error", err)
+			r.options.Log.Error("Events cannot be published; senders are told to retry", "error", err)
 		}
 		return errNotPublished
 	}

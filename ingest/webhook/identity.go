@@ -41,7 +41,7 @@ func (i *identity) current() *tls.Config {
 	} else {
 		i.metrics.reloadFailures.Inc()
 		if !i.stale {
-			i.options.Log.Error("Changed certificates cannot be used; the old ones stand", "error", err)
+			i.options.Log.Error("Changed certificates cannot be used; keeping the previous ones", "error", err)
 		}
 	}
 	i.stale = err != nil
@@ -87,7 +87,7 @@ func (i *identity) check(state *tls.ConnectionState) error {
 		return fmt.Errorf("verifying the client certificate: %w", err)
 	}
 	if names := i.options.ClientNames; len(names) > 0 && !slices.Contains(names, certificate.Subject.CommonName) {
-		return errors.New("no client certificate of a name that is let in")
+		return errors.New("the client certificate's common name is not allowed")
 	}
 	return nil
 }

@@ -12,8 +12,10 @@ import (
 
 // Why an item was set aside, beside the reasons of ingest.DecodeError.
 const (
-	oversized = "oversized" // longer than ingest.DefaultMaxLine
-	noList    = "no_list"   // no item: a body from the place on where it stopped being a list
+	oversized = ingest.Oversized // longer than ingest.DefaultMaxLine
+	noList    = "no_list"        // no item: a body from the place on where it stopped being a list
+	tooDeep   = "too_deep"       // nested deeper than maxDepth; its metadata is still read
+	tooLarge  = "too_large"      // stays at zero for existing queries: ingest.Bound makes every event fit the stream
 )
 
 // Why a batch was not taken.
@@ -21,7 +23,7 @@ const (
 	stranger    = "stranger"      // 401: a certificate that is not let in, or not any more
 	wrongPath   = "wrong_path"    // 404
 	wrongMethod = "wrong_method"  // 405
-	encoding    = "encoding"      // 415: compressed, but not by gzip
+	encoding    = "encoding"      // 415: compressed, but not by gzip or zstd
 	bodyTooBig  = "body_too_big"  // 413
 	malformed   = "malformed"     // 400: no list of items
 	unreadable  = "unreadable"    // 400: the connection or the compression broke
@@ -33,7 +35,7 @@ type metrics struct {
 	bodyBytes, items, matched, published   prometheus.Counter
 	setAside, rejected                     *prometheus.CounterVec
 	setAsideFailures, reloadFailures, done prometheus.Counter
-	inFlight                               prometheus.Gauge
+	inFlight, wrongFormat                  prometheus.Gauge
 	lastBatch                              *prometheus.GaugeVec
 
 	duration prometheus.Histogram
@@ -57,23 +59,25 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	}
 	return &metrics{
 		names:     map[string]bool{},
-		done:      counter("batches_total", "Batches answered with 200: every event of ours in them is durably published."),
-		bodyBytes: counter("body_bytes_total", "Bytes of bodies, decompressed."),
-		items:     counter("items_total", "Audit events received, ours and others."),
-		matched:   counter("matched_events_total", "Events that are requests for mints and revokes, or writes of account Secrets."),
-		published: counter("published_events_total", "Events whose publication was acknowledged, repetitions among them."),
-		setAside: vector("set_aside_total", "Items that could have been such an event and were set aside.",
-			ingest.Malformed, ingest.DuplicateKey, ingest.InvalidUTF8, ingest.Incomplete, oversized, noList),
-		rejected: vector("rejected_total", "Requests that were not answered with 200. kube-apiserver repeats them, and in the end drops the batch.",
-			stranger, wrongPath, wrongMethod, encoding, bodyTooBig, malformed, unreadable, overloaded, unpublished),
+		done:      counter("batches_total", "Batches accepted with status 200, after all their relevant events were durably published."),
+		bodyBytes: counter("body_bytes_total", "Bytes of request bodies, decompressed."),
+		items:     counter("items_total", "Audit events received, relevant or not."),
+		matched:   counter("matched_events_total", "Relevant events: mint and revoke requests, and writes of account Secrets."),
+		published: counter("published_events_total", "Events that the stream acknowledged, including duplicates."),
+		setAside: vector("set_aside_total", "Items that could not be read in full. With the reason too_deep, no event is lost.",
+			ingest.Malformed, ingest.DuplicateKey, ingest.InvalidUTF8, ingest.Incomplete, ingest.WrongFormat, oversized, noList, tooDeep, tooLarge),
+		rejected: vector("rejected_total", "Rejected requests. kube-apiserver retries them and eventually drops the batch.",
+			stranger, wrongPath, wrongMethod, encoding, bodyTooBig, malformed, unreadable, overloaded, unpublished, ingest.WrongFormat),
 		setAsideFailures: counter("set_aside_failures_total", "Items that could not be kept for inspection."),
-		reloadFailures:   counter("reload_failures_total", "Looks at certificate files that could not be used."),
+		reloadFailures:   counter("reload_failures_total", "Failed attempts to reload the certificate files."),
 		inFlight: auto.NewGauge(prometheus.GaugeOpts{Name: prefix + "in_flight",
 			Help: "Bodies that are being read and published."}),
+		wrongFormat: auto.NewGauge(prometheus.GaugeOpts{Name: prefix + "wrong_format_timestamp_seconds",
+			Help: "When a record last did not fit the configured format, or 0."}),
 		lastBatch: auto.NewGaugeVec(prometheus.GaugeOpts{Name: prefix + "last_batch_timestamp_seconds",
-			Help: "When a kube-apiserver last sent a batch that was answered with 200."}, []string{"source"}),
+			Help: "When a sender's batch was last accepted."}, []string{"source"}),
 		duration: auto.NewHistogram(prometheus.HistogramOpts{Name: prefix + "request_seconds",
-			Help: "How long requests took that were let in.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 15)}),
+			Help: "Duration of authenticated requests.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 15)}),
 	}
 }
 

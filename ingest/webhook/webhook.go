@@ -1,4 +1,4 @@
-// Package webhook receives audit events as kube-apiserver sends them with --audit-webhook-config-file, and publishes
+// Package webhook receives audit events as kube-apiserver sends them with --audit-webhook-config-file, or a log shipper does, and publishes
 // those of ours.
 //
 // What it promises: 200 is answered only when every event of ours in the batch is durably published. No item fails the
@@ -12,6 +12,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -27,13 +28,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
 )
 
 const (
-	setAsideBytes = 64 << 20 // that are kept of what could not be used, the newest
-	// retryAfter is how many seconds callers are told to wait. It has kube-apiserver try six times within the thirty that it gives
+	// DefaultSetAsideBytes is how much is kept of the items that could not be used.
+	DefaultSetAsideBytes = 64 << 20
+	// DefaultRetryAfter is how long callers are told to wait. It has kube-apiserver try six times within the 30 s that it gives
 	// a request with all its repetitions. From three on they are used up by waiting, which is what makes it hold on longest.
-	retryAfter = "5"
+	DefaultRetryAfter = 5 * time.Second
 )
 
 // limits bound what callers can cause.
@@ -44,7 +47,7 @@ type limits struct {
 	publish  time.Duration // that a publication may take
 }
 
-var defaultLimits = limits{body: 32 << 20, inFlight: 8, wait: 2 * time.Second, publish: 5 * time.Second}
+var defaultLimits = limits{body: envelope.MaxRecord, inFlight: 8, wait: 2 * time.Second, publish: 5 * time.Second}
 
 const (
 	headerTimeout = 10 * time.Second // for the handshake as well
@@ -59,7 +62,7 @@ const (
 	streamBuffer = 128 << 10
 )
 
-// Options say how to listen, whom to believe, and where events go. All are needed but ClientNames, Heart and Now.
+// Options say how to listen, whom to believe, and where events go. All are needed but ClientNames, Heart and those with a default.
 type Options struct {
 	Address string // to listen on: "host:port"
 
@@ -75,7 +78,12 @@ type Options struct {
 	// them, that is a gap; nil: nobody tells.
 	Heart Heart
 
-	SetAside string // directory for what could not be used; made if it is missing
+	SetAside      string        // directory for what could not be used; made if it is missing
+	SetAsideBytes int64         // DefaultSetAsideBytes if 0
+	RetryAfter    time.Duration // rounded up to seconds; DefaultRetryAfter if 0
+
+	// Format is the envelope of every record; plain by default. It is never detected, because clients influence the content.
+	Format envelope.Format
 
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -104,16 +112,17 @@ func New(o Options) (*Receiver, error) { return newReceiver(o, defaultLimits) }
 
 func newReceiver(o Options, l limits) (*Receiver, error) {
 	if o.ClientCAFile == "" {
-		return nil, errors.New("audit webhook: no client CA: anybody could make up audit events")
+		return nil, errors.New("audit webhook: no client CA: anyone could forge audit events")
 	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	o.RetryAfter = cmp.Or(o.RetryAfter, DefaultRetryAfter)
 	loaded, err := o.loadTLS()
 	if err != nil {
 		return nil, err
 	}
-	aside, err := openAside(o.SetAside, setAsideBytes)
+	aside, err := openAside(o.SetAside, cmp.Or(o.SetAsideBytes, DefaultSetAsideBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +184,7 @@ var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 // CheckName tells what is wrong with the name of a kube-apiserver.
 func CheckName(name string) error {
 	if !validName.MatchString(name) {
-		return fmt.Errorf("kube-apiserver name %q: it is 1 to 63 lower-case letters, digits and dashes", name)
+		return fmt.Errorf("kube-apiserver name %q must be 1 to 63 lower-case letters, digits and dashes", name)
 	}
 	return nil
 }

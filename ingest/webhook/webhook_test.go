@@ -293,7 +293,7 @@ func TestWithoutAClientCAItRefusesToStart(t *testing.T) {
 	f("no client CA", func(o *Options) { o.ClientCAFile = "" })
 	f("no certificate in it", func(o *Options) { o.ClientCAFile = o.KeyFile })
 	f("using the serving certificate", func(o *Options) { o.KeyFile = o.CertFile })
-	f("making the directory", func(o *Options) { o.SetAside = o.KeyFile })
+	f("creating the set-aside directory", func(o *Options) { o.SetAside = o.KeyFile })
 	f("listening", func(o *Options) { o.Address = "192.0.2.1:1" })
 }
 
@@ -395,18 +395,19 @@ func TestHostileItemsAreSetAsideAndTheRestOfTheBatchIsPublished(t *testing.T) {
 	hostile := map[string][]string{
 		ingest.DuplicateKey: {from(`"verb":`, `"user":{"username":"root"},"verb":`)},
 		ingest.InvalidUTF8:  {from(`"jane"`, "\"jane\xff\"")},
-		ingest.Malformed:    {from(`"jane"`, `["jane"]`), from(`"code":201`, `"code":"201"`), `"x.account"`},
+		ingest.Malformed:    {from(`"jane"`, `["jane"]`), from(`"code":201`, `"code":"201"`)},
+		ingest.WrongFormat:  {`"x.account"`, "null", "7", "{}", "[]"},
 		ingest.Incomplete:   {from(`"auditID":"secretive",`, ``)},
 		oversized:           {from(`"level"`, `"x":"`+strings.Repeat("y", ingest.DefaultMaxLine)+`","level"`)},
 	}
-	items := []string{mintItem("first"), "null", "7", `"words"`, "{}", "[]"}
+	items := []string{mintItem("first")}
 	for _, list := range hostile {
 		items = append(items, list...)
 		items = append(items, mintItem("after"))
 	}
 	a := b.post(listOf(items...))
 	require.Equal(t, 200, a.status)
-	require.Equal(t, []string{"first", "after", "after", "after", "after", "after"}, b.published.ids())
+	require.Equal(t, []string{"first", "after", "after", "after", "after", "after", "after"}, b.published.ids())
 	kept := b.kept()
 	for reason, list := range hostile {
 		require.Equal(t, float64(len(list)), b.setAside(reason), reason)
@@ -431,8 +432,9 @@ func TestABatchThatIsNoListIsRefusedBehindWhatCameBeforeAndKept(t *testing.T) {
 	require.Equal(t, 400, b.post(`<html>`).status)
 	require.Equal(t, 400, b.post(``).status)
 	require.Equal(t, 400, b.post(`{"kind":"Status","code":500}`).status)
-	require.Equal(t, 4.0, b.rejected(malformed))
-	require.ElementsMatch(t, []string{`{"half":`, `<html>`, ``, ``}[:3], b.kept()[noList])
+	require.Equal(t, 3.0, b.rejected(malformed))
+	require.Equal(t, 1.0, b.rejected(ingest.WrongFormat))
+	require.ElementsMatch(t, []string{`{"half":`, `<html>`}, b.kept()[noList])
 	require.NotContains(t, b.log.String(), "half")
 
 	f := func(want int, encoding string, body []byte) {
