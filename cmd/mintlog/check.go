@@ -1,113 +1,84 @@
 package main
 
 import (
-	"bufio"
-	"compress/gzip"
-	"errors"
 	"fmt"
-	"io"
-	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
-	"github.com/mintlog/mintlog/store/event"
 )
 
+// shownProblems is how many problems of each log are listed without --all.
+const shownProblems = 20
+
+type logCheckFlags struct {
+	output string
+	all    bool
+}
+
 func checkCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "check FILE…",
-		Short: "Say what audit logs hold, and what cannot be read in them",
-		Long: `check reads audit logs as ingest does, but publishes nothing. It prints each place that
-could hold a change of a password and cannot be read: from which byte on, how many bytes,
-and why. What stands there is never printed. Of each log it counts the requests for
-passwords and the writes of Secrets.
+	f := &logCheckFlags{output: "text"}
+	c := &cobra.Command{
+		Use:   "check [FILE…]",
+		Short: "Detect the format of audit logs and report unreadable lines",
+		Long: `check reads audit logs as ingest does, but publishes nothing. For each log it
+detects the format, counts mint and revoke requests and writes of account
+Secrets, and reports where and why a line is unreadable. It never prints a
+line's content.
 
-A log may be compressed with gzip; "-" is standard input. The exit status is 1 if anything
-could not be read.`,
-		Example: `  mintlog ingest check /var/log/audit/kube/audit*.log*`,
-		Args:    cobra.MinimumNArgs(1),
-		RunE: func(c *cobra.Command, paths []string) error {
-			unreadable := 0
-			for _, path := range paths {
-				k := &check{name: printable.Name(path), out: c.OutOrStdout()}
-				if err := k.open(path, c.InOrStdin()); err != nil {
-					k.tell("%v", err)
-				}
-				fmt.Fprintf(k.out, "%s: %d requests, %d writes\n", k.name, k.requests, k.writes)
-				unreadable += k.unreadable
-			}
-			if unreadable > 0 {
-				return fmt.Errorf("places that could not be read: %d", unreadable)
-			}
-			return nil
-		},
+Logs can be compressed with gzip or zstd. Without arguments, or for "-", it
+reads standard input. The exit status is 1 if anything is unreadable, or if a
+log that is not empty has no audit event.`,
+		Example: `  mintlog ingest check /var/log/audit/kube/audit*.log*
+  journalctl -u k3s --all -o json | mintlog ingest check -o json`,
+		Args: cobra.ArbitraryArgs,
+		RunE: f.run,
 	}
+	c.Flags().VarP(text{&f.output, oneOf("text", "json")}, "output", "o", "output format: text or json")
+	c.Flags().BoolVar(&f.all, "all", false, fmt.Sprintf("list every problem; by default the list is shortened after %d for each log", shownProblems))
+	return c
 }
 
-// A check is that of one log.
-type check struct {
-	name                         string
-	out                          io.Writer
-	requests, writes, unreadable int
-}
-
-// tell tells of a place that cannot be read.
-func (k *check) tell(format string, arguments ...any) {
-	k.unreadable++
-	fmt.Fprintf(k.out, "%s: %s\n", k.name, printable.Escape(fmt.Sprintf(format, arguments...)))
-}
-
-func (k *check) open(path string, stdin io.Reader) error {
-	if path == "-" {
-		return k.read(stdin)
+func (f *logCheckFlags) run(c *cobra.Command, paths []string) error {
+	if len(paths) == 0 {
+		paths = []string{logscan.Stdin}
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return err
+	if first := slices.Index(paths, logscan.Stdin); first >= 0 && slices.Contains(paths[first+1:], logscan.Stdin) {
+		return fmt.Errorf("%s must be given only once", logscan.Stdin)
 	}
-	defer file.Close()
-	return k.read(file)
-}
-
-// read reads a log to its end.
-func (k *check) read(log io.Reader) error {
-	buffered := bufio.NewReader(log)
-	log = buffered
-	if start, _ := buffered.Peek(2); string(start) == "\x1f\x8b" { // its error comes again at the first read
-		unzipped, err := gzip.NewReader(buffered)
+	var report logCheckReport
+	for _, path := range paths {
+		log, err := f.check(c, path, &report.Total)
+		if err == nil && f.output == "text" {
+			_, err = fmt.Fprint(c.OutOrStdout(), log)
+		}
 		if err != nil {
 			return err
 		}
-		log = unzipped
+		report.Files = append(report.Files, log)
 	}
-	scanner := ingest.NewScanner(log, 0)
-	scanner.Oversized = func(offset, length int64, couldBeOurs bool) {
-		if couldBeOurs {
-			k.tell("%d bytes from byte %d on: the line is too long", length, offset)
+	if f.output == "json" {
+		if err := printable.WriteJSON(c.OutOrStdout(), report, ""); err != nil {
+			return err
 		}
 	}
-	var err error
-	for err == nil {
-		err = scanner.Read(k.line)
-	}
-	scanner.Finish(k.line)
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return fmt.Errorf("from byte %d on: %w", scanner.Offset(), err)
+	return unless(report.Total.Unreadable == 0, fmt.Sprintf("unreadable lines or files: %d", report.Total.Unreadable))
 }
 
-func (k *check) line(line []byte, offset int64) {
-	lost, err := ingest.Salvage(line, func(e event.Event) {
-		if _, request := e.Operation(); request {
-			k.requests++
-		} else {
-			k.writes++
-		}
+func (f *logCheckFlags) check(c *cobra.Command, path string, total *checkCounts) (*checkedLog, error) {
+	log := &checkedLog{File: path, Problems: []checkProblem{}, total: total}
+	results, err := scanLogs(c.Context(), []logscan.Input{{Path: path}}, c.ErrOrStderr(), logscan.Options{
+		Stdin: c.InOrStdin(), Selection: ingest.AllEvents, Event: log.addEvent,
+		Problem: func(line int64, p ingest.Problem) {
+			listed := f.all || len(log.Problems) < shownProblems || f.output == "text" && !p.Mismatch
+			log.addProblem(checkProblem{line, p.Offset, int64(p.Lost), p.Reason, p.Detail}, listed)
+		},
 	})
-	if err != nil {
-		k.tell("%d bytes in the line from byte %d on: %v", lost, offset, err)
+	if err == nil {
+		log.finish(&results[0])
 	}
+	return log, err
 }
