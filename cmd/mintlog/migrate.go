@@ -28,58 +28,60 @@ type migrateFlags struct {
 func migrateCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "migrate",
-		Short: "Take over the passwords of applications that already run",
-		Long: `migrate takes over the passwords of applications that already run, and no client
-notices. It runs with your own rights. Each command can be stopped and run
-again.
+		Short: "Migrate the passwords of existing applications",
+		Long: `migrate moves the passwords of existing applications into account Secrets
+without changing them. It runs with your own permissions. Every subcommand can
+be interrupted and run again.
 
-Without namespaces it works in all that mintlog is let into.`,
+Without NAMESPACE arguments it covers all enrolled namespaces.`,
 		Example: `  mintlog migrate plan
   mintlog migrate convert
   mintlog migrate finish
   mintlog migrate status`,
 	}
 	var f migrateFlags
-	plan := f.command("plan", "Say what convert would do, and change nothing", `plan says for each account what convert would do. It asks kube-apiserver in dry
-runs, so it also finds out whether you may do it. It names the platform's own
-passwords that tenants can read.
+	plan := f.command("plan", "Show what convert would do", `plan shows what convert would do for each account. It uses server-side dry runs,
+so it also checks your permissions. It lists the platform passwords that tenants
+can read.
 
 The exit status is 0 if every account can be converted.`, (*migrate.Migration).Plan)
-	convert := f.command("convert", "Give each account a Secret with the password that is in use", `convert gives each account that has none an account Secret. It holds the
-password that is in use, in stored form. Clients notice nothing. Secrets that
-are there already are not changed, and neither is what the old chart reads.
+	convert := f.command("convert", "Create account Secrets from the passwords in use", `convert creates an account Secret with each account's current password, in
+stored form. If a password has changed since an earlier run, it converts it
+again. It also stops Helm from deleting the legacy Secret.
 
-What cannot be converted is left out, and stands in the ConfigMap
-mintlog-migration of its namespace. The exit status is 0 if every account has a
-Secret.`, (*migrate.Migration).Convert)
-	finish := f.command("finish", "Remove the plaintext where the new chart runs", `finish removes the old plaintext passwords of each application that runs with a
-new chart, and hides from tenants what stays. It waits for applications that are
-being upgraded.
+Anything left out is listed in the namespace's mintlog-migration ConfigMap. The
+exit status is 0 if every account has an up-to-date Secret and every legacy
+password belongs to an account.`, (*migrate.Migration).Convert)
+	finish := f.command("finish", "Remove the plaintext where the new chart runs", `finish removes the plaintext passwords of each application that runs a chart
+that reads account Secrets, and hides the remaining ones from tenants. It
+removes a password only if it matches the account Secret, or if a later mint or
+revoke replaced it.
 
-A new chart is one from another source than before. Does yours come from the
-same source, with a new version? Name that version with --chart-version.
+It waits for upgrades. If a release fails without the passwords in its values,
+they are restored. If the new chart is not recognized, give --chart-version.
 
 The exit status is 0 if nothing is left out.`, func(m *migrate.Migration, ctx context.Context) ([]migrate.Note, error) {
 		return m.Finish(ctx, f.rotate, f.timeout)
 	})
 	finish.PreRunE = func(*cobra.Command, []string) error {
 		if slices.Contains(f.rotate, "root") {
-			return errors.New("--rotate root: a database keeps its root password, and its pods could not log in with a new one")
+			return errors.New("--rotate root: not supported, because the database would keep the old password and its pods could not log in")
 		}
 		return nil
 	}
 	finish.Example += `
   mintlog migrate finish --chart-version Postgres=0.12.0
   mintlog migrate finish --rotate backup --timeout 1h`
-	finish.Flags().StringSliceVar(&f.rotate, "rotate", nil, "have charts make the platform's own password of this name anew, once")
+	finish.Flags().StringSliceVar(&f.rotate, "rotate", nil, "have the chart regenerate this platform password, once")
 	finish.Flags().DurationVar(&f.timeout, "timeout", 10*time.Minute, "how long to wait for applications that are being upgraded")
-	status := f.command("status", "List what is left out, and why", `status lists what is left out, and why. It changes nothing.
+	status := f.command("status", "List what is left out, and why", `status lists unconverted accounts, remaining plaintext, and the Roles and values
+through which tenants can still read a password. It changes nothing.
 
 The exit status is 0 if nothing is left out.`, (*migrate.Migration).Status)
-	undo := f.command("undo", "Delete what convert made, where the old chart still runs", `undo deletes the account Secrets that convert made, if nobody has changed their
-password since. Applications with a new chart keep theirs: they need them.`, (*migrate.Migration).Undo)
+	undo := f.command("undo", "Revert convert where the old chart still runs", `undo deletes the account Secrets that convert created, unless they have been
+minted or revoked since. Applications that may run the new chart keep theirs.`, (*migrate.Migration).Undo)
 	for _, one := range []*cobra.Command{finish, status, undo} {
-		one.Flags().StringToStringVar(&f.converted, "chart-version", nil, "`KIND=VERSION`: the version from which on this kind's chart reads account Secrets")
+		one.Flags().StringToStringVar(&f.converted, "chart-version", nil, "`KIND=VERSION`: the first chart version that reads account Secrets, compared as a semantic version")
 	}
 	c.AddCommand(plan, convert, finish, status, undo)
 	return c
@@ -110,15 +112,15 @@ func (f *migrateFlags) command(name, short, long string, do func(*migrate.Migrat
 			tell(left)
 			switch {
 			case errors.Is(err, context.Canceled):
-				return errors.New("stopped: run it again, and it goes on")
+				return errors.New("interrupted: run the command again to continue")
 			case err != nil:
 				return err
 			case len(left) > 0:
 				return fmt.Errorf("left out: %d", len(left))
 			case applications == 0:
-				return errors.New("no application there is of a kind that has accounts: has its definition no spec.credentials yet? Give it with --definition")
+				return errors.New("found no application whose kind has spec.credentials: if the definition is not installed yet, pass it with --definition")
 			}
-			fmt.Fprintln(c.ErrOrStderr(), "nothing is left out, of applications:", applications)
+			fmt.Fprintln(c.ErrOrStderr(), "nothing is left out")
 			return nil
 		},
 	}
@@ -128,6 +130,9 @@ func (f *migrateFlags) command(name, short, long string, do func(*migrate.Migrat
 }
 
 func (f *migrateFlags) open(c *cobra.Command, namespaces []string) (*migrate.Migration, error) {
+	if err := migrate.CheckVersions(f.converted); err != nil {
+		return nil, fmt.Errorf("--chart-version %w", err)
+	}
 	cluster, err := f.kubernetes.connect("migrate")
 	if err != nil {
 		return nil, err
@@ -146,7 +151,7 @@ func (f *migrateFlags) open(c *cobra.Command, namespaces []string) (*migrate.Mig
 	for _, u := range definitions {
 		d := informers.ReadDefinition(u)
 		if m.Definitions[d.Kind] != nil {
-			d.Err = errors.New("several ApplicationDefinitions are of this kind")
+			d.Err = errors.New("several ApplicationDefinitions define this kind")
 		}
 		m.Definitions[d.Kind] = d
 	}
@@ -158,6 +163,11 @@ func (f *migrateFlags) open(c *cobra.Command, namespaces []string) (*migrate.Mig
 		for _, u := range definitions {
 			d := informers.ReadDefinition(u)
 			m.Definitions[d.Kind] = d
+		}
+	}
+	for kind := range f.converted {
+		if m.Definitions[kind] == nil {
+			fmt.Fprintf(c.ErrOrStderr(), "warning: --chart-version names the kind %q, which no ApplicationDefinition defines\n", kind)
 		}
 	}
 	return m, nil

@@ -5,10 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,34 +19,29 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/internal/legacy"
 	"github.com/mintlog/mintlog/store/ledger"
 )
-
-// Where today's charts keep passwords in plaintext: <release>-credentials has one under each username, <release>-auth one
-// for all.
-const (
-	perUser = "-credentials"
-	forAll  = "-auth"
-	allsKey = "password"
-)
-
-// recordAnnotation on that Secret says which chart the application had when it was converted.
-const recordAnnotation = "credentials.cozystack.io/converted-from"
 
 // An application is one whose kind has accounts.
 type application struct {
 	*informers.Release
-	block    definition.Block
-	chart    string // where its chart comes from, empty if that is not known
-	version  string // of the chart that is deployed
-	state    string
-	upgraded time.Time      // when that was deployed
-	deployed bool           // all that Flux is asked for runs: up to version 1.4 it may call that not ready, and leave it so
-	forced   string         // by which word Flux was last asked to upgrade it without a change
-	kept     *corev1.Secret // in which its chart keeps passwords; nil: nowhere
-	accounts []account
-	notes    []Note // why others are not served
-	unknown  bool   // which accounts it has
+	block       definition.Block
+	chart       string // where its chart comes from, empty if that is not known
+	version     string // of the chart that is deployed
+	state       string
+	upgraded    time.Time         // when that was deployed
+	deployed    bool              // all that Flux is asked for runs: up to version 1.4 it may call that not ready, and leave it so
+	failed      bool              // Flux tried to deploy the current generation, and could not
+	annotations map[string]string // of its HelmRelease
+	storage     helmStorage
+	revision    *revision                           // the one that storage locates; nil if there is none, or nothing to migrate
+	readers     func() (map[string][]string, error) // secretReaders of its namespace
+	kept        *corev1.Secret                      // in which its chart keeps passwords; nil: nowhere
+	accounts    []account
+	platform    []definition.Account
+	notes       []Note // why others are not served
+	unknown     bool   // which accounts it has
 }
 
 type account struct {
@@ -70,7 +64,8 @@ func (m *Migration) applications(ctx context.Context, namespace string) ([]*appl
 	err := inPages(ctx, metav1.ListOptions{FieldSelector: "type!=helm.sh/release.v1"}, func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 		return m.Client.CoreV1().Secrets(namespace).List(ctx, o)
 	}, func(s *corev1.Secret) {
-		if _, _, ok := accountsecret.Split(s.Name); ok || strings.HasSuffix(s.Name, perUser) || strings.HasSuffix(s.Name, forAll) {
+		_, isLegacy := legacy.Release(s.Name)
+		if _, _, ok := accountsecret.Split(s.Name); ok || isLegacy {
 			secrets[s.Name] = s
 		}
 	})
@@ -78,13 +73,21 @@ func (m *Migration) applications(ctx context.Context, namespace string) ([]*appl
 		return nil, err
 	}
 	var all []*application
+	releases := map[string]bool{}
+	readers := sync.OnceValues(func() (map[string][]string, error) { return m.secretReaders(ctx, namespace) })
 	err = inPages(ctx, metav1.ListOptions{LabelSelector: accountsecret.KindLabel}, func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 		return m.Objects.Resource(informers.ReleaseResource).Namespace(namespace).List(ctx, o)
 	}, func(u *unstructured.Unstructured) {
+		releases[u.GetName()] = true
 		if d := m.Definitions[u.GetLabels()[accountsecret.KindLabel]]; d != nil && d.HasBlock && u.GetDeletionTimestamp() == nil {
-			all = append(all, m.application(ctx, u, d, secrets))
+			a := m.application(ctx, u, d, secrets)
+			a.readers = readers
+			all = append(all, a)
 		}
 	})
+	if notes := orphans(secrets, releases); err == nil && len(notes) > 0 {
+		all = append(all, &application{unknown: true, notes: notes})
+	}
 	return all, err
 }
 
@@ -96,9 +99,8 @@ func inPages[T any](ctx context.Context, o metav1.ListOptions, list pager.ListPa
 }
 
 func (m *Migration) application(ctx context.Context, u *unstructured.Unstructured, d *informers.Definition, secrets map[string]*corev1.Secret) *application {
-	a := &application{Release: informers.ReadRelease(u), block: d.Block, forced: u.GetAnnotations()[forceAt]}
+	a := &application{Release: informers.ReadRelease(u), block: d.Block, annotations: u.GetAnnotations()}
 	a.readChart(u)
-	a.kept = cmp.Or(secrets[a.Name+perUser], secrets[a.Name+forAll])
 	accounts, refused, err := a.Accounts(ctx, a.block, m.Webhooks, func(segment string) (string, bool) {
 		name, _ := accountsecret.Name(a.Name, segment)
 		s := secrets[name]
@@ -108,78 +110,75 @@ func (m *Migration) application(ctx context.Context, u *unstructured.Unstructure
 		return accountsecret.Username(s), true
 	})
 	if err = cmp.Or(d.Err, err); err != nil {
-		a.unknown, a.notes = true, []Note{a.leave("", "which accounts it has is not known: "+err.Error())}
+		a.unknown, a.notes = true, []Note{a.leave("", "cannot determine its accounts: "+err.Error())}
 		return a
 	}
 	for _, r := range refused {
-		if !r.Platform {
+		if r.Platform {
+			a.platform = append(a.platform, r.Account)
+		} else {
 			a.notes = append(a.notes, a.leave("", r.Reason))
 		}
 	}
 	for _, one := range accounts {
-		a.accounts = append(a.accounts, account{Account: one, secret: secrets[one.SecretName], key: a.keyOf(one)})
+		a.accounts = append(a.accounts, account{Account: one, secret: secrets[one.SecretName]})
 	}
+	var found legacy.Secrets
+	for _, name := range legacy.Names(a.Name) {
+		if s := secrets[name]; s != nil {
+			found = append(found, s)
+		}
+	}
+	a.claim(found, refused)
 	return a
 }
 
-func (a *application) keyOf(of definition.Account) string {
-	if a.kept == nil {
-		return ""
+// visit calls do for an application, with its Helm revision loaded if it has anything to migrate.
+func (m *Migration) visit(ctx context.Context, a *application, do func(context.Context, *application) []Note) []Note {
+	if a.kept != nil || a.hasPlaintext() || a.annotations[removedAnnotation] != "" {
+		var err error
+		if a.revision, err = m.readRevision(ctx, a.storage, a.storage.revision); err != nil {
+			return append(a.notes, a.leave("", err.Error()))
+		}
+		defer func() { a.revision = nil }() // it is large
 	}
-	key := of.Username
-	if strings.HasSuffix(a.kept.Name, forAll) {
-		key = allsKey
-	}
-	if _, ok := a.kept.Data[key]; !ok {
-		return ""
-	}
-	return key
+	return do(ctx, a)
 }
 
-// others are the keys of what the chart keeps that are no account's password, sorted.
-func (a *application) others() []string {
-	if a.kept == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.kept.Data)), func(key string) bool {
-		return slices.ContainsFunc(a.accounts, func(of account) bool { return of.key == key })
+// hasPlaintext reports whether a served account has a password in the legacy Secret or the values.
+func (a *application) hasPlaintext() bool {
+	return slices.ContainsFunc(a.accounts, func(of account) bool {
+		place, _ := a.inValues(of.Account)
+		return of.key != "" || place != nil
 	})
 }
 
-// inValues is the place in the application's values where a tenant may have chosen the password of an account, and what
-// stands there.
+// inValues returns the password that a tenant chose for an account in the application's values, and its path.
 func (a *application) inValues(of definition.Account) (place []string, password string) {
+	if place, value := a.passwordIn(a.Values, of); place != nil {
+		return place, fmt.Sprint(value)
+	}
+	return nil, ""
+}
+
+func (a *application) passwordIn(values map[string]any, of definition.Account) (place []string, value any) {
 	for _, s := range a.block.Sources {
 		if s.Kind != definition.ValuesMap {
 			continue
 		}
 		place := append(strings.Split(s.Path, "."), of.Name, "password")
-		if value, found, _ := unstructured.NestedFieldNoCopy(a.Values, place...); found && value != nil {
-			return place, fmt.Sprint(value)
+		if value, _, _ := unstructured.NestedFieldNoCopy(values, place...); value != nil && value != "" {
+			return place, value
 		}
 	}
-	return nil, ""
-}
-
-// recorded is which chart the application had when it was converted, and its version; empty, if that is not known.
-func (a *application) recorded() (chart, version string) {
-	if a.kept == nil {
-		return "", ""
-	}
-	record := a.kept.Annotations[recordAnnotation]
-	at := strings.LastIndex(record, "@")
-	return record[:max(at, 0)], record[at+1:]
+	return nil, nil
 }
 
 // keepsNone reports whether the application's chart kept passwords when it was converted, and what was deployed since keeps
 // none: Helm has deleted the Secret then, and with it the record.
 func (a *application) keepsNone() bool {
 	return a.kept == nil && slices.ContainsFunc(a.accounts, func(of account) bool {
-		if of.secret == nil {
-			return false
-		}
-		book, err := ledger.Parse(of.secret.Annotations[ledger.Annotation])
-		return err == nil && slices.ContainsFunc(book.Entries, func(e ledger.Entry) bool {
+		return slices.ContainsFunc(of.book().Entries, func(e ledger.Entry) bool {
 			return e.Operation == ledger.Migrate && !a.upgraded.Before(e.At.Truncate(time.Second)) // Flux's times are whole seconds
 		})
 	})
@@ -193,14 +192,21 @@ func (a *application) leave(account, text string) Note {
 	return Note{Release: a.Name, Account: account, Text: text, left: true}
 }
 
+// await leaves the application out until Flux has acted on it.
+func (a *application) await(text string) Note {
+	n := a.leave("", text)
+	n.waits = a.state != suspended
+	return n
+}
+
 // newSecret is an account's Secret with the password that is in use. An error says why there can be none.
 func (m *Migration) newSecret(ctx context.Context, a *application, of account) (*corev1.Secret, error) {
 	if of.key == "" {
-		return nil, errors.New("no password is known: make one when its clients can take a new one")
+		return nil, errors.New("no password is known: mint one when its clients can be updated")
 	}
 	password := string(a.kept.Data[of.key])
 	if _, chosen := a.inValues(of.Account); chosen != "" && chosen != password {
-		return nil, errors.New("its values have another password than is in use: run this again when Flux has upgraded the application")
+		return nil, errors.New("the password in its values is not the one in use: run this again after Flux has upgraded the application")
 	}
 	stored, err := a.block.Stored(ctx, a.Kind, m.Webhooks, m.Random, of.Account, password)
 	if err != nil {
@@ -214,43 +220,11 @@ func (m *Migration) newSecret(ctx context.Context, a *application, of account) (
 func (a *application) objection(of account) string {
 	switch {
 	case of.secret.Labels[accountsecret.Label] != "true" || of.secret.Type != corev1.SecretTypeBasicAuth:
-		return "another Secret has the name " + of.secret.Name + ": remove that"
+		return "another Secret has the name " + of.secret.Name + ": delete it"
 	case len(of.secret.OwnerReferences) > 0 && !a.Identity().Owns(of.secret):
-		return "its Secret is of an earlier application, and will be deleted: run this again then"
+		return "its Secret belongs to a deleted application: run this again after garbage collection"
 	case of.key != "" && of.secret.Annotations[ledger.OriginAnnotation] == ledger.OriginNotIssued:
-		return "mintlog made its Secret before its chart made a password: its clients are locked out when the chart changes, so make a new one then"
+		return "its account Secret was seeded before the old chart generated a password, which does not work under the new chart: mint a new one for its clients"
 	}
 	return ""
-}
-
-// readChart reads which chart an application has, and how that runs.
-func (a *application) readChart(u *unstructured.Unstructured) {
-	text := func(path ...string) string {
-		s, _, _ := unstructured.NestedString(u.Object, path...)
-		return s
-	}
-	for _, from := range [][]string{{"spec", "chartRef"}, {"spec", "chart", "spec", "sourceRef"}} {
-		if name := text(append(from, "name")...); name != "" {
-			namespace := cmp.Or(text(append(from, "namespace")...), a.Namespace)
-			a.chart = path.Join(text(append(from, "kind")...), namespace, name, text("spec", "chart", "spec", "chart"))
-		}
-	}
-	status, _ := u.Object["status"].(map[string]any)
-	var newest map[string]any
-	if history, _ := status["history"].([]any); len(history) > 0 {
-		newest, _ = history[0].(map[string]any)
-	}
-	a.version, _ = newest["chartVersion"].(string)
-	at, _ := newest["lastDeployed"].(string)
-	a.upgraded, _ = time.Parse(time.RFC3339, at) // zero if that is not known
-	a.deployed = newest["status"] == "deployed" && status["upgradeFailures"] == nil && status["lastAttemptedGeneration"] == u.GetGeneration() &&
-		status["lastAttemptedRevision"] == a.version && status["lastAttemptedConfigDigest"] == newest["configDigest"]
-	switch {
-	case a.Suspended:
-		a.state = suspended
-	case !a.Behind && status["observedGeneration"] == u.GetGeneration():
-		a.state = ready
-	default:
-		a.state = notReady
-	}
 }

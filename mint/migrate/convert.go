@@ -2,15 +2,15 @@ package migrate
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
+	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -20,6 +20,9 @@ func (m *Migration) Plan(ctx context.Context) ([]Note, error) {
 		notes := []Note{a.note("", fmt.Sprintf("%s, chart %s %s", a.state, a.chart, a.version))}
 		if others := a.others(); len(others) > 0 && a.kept.Labels[accountsecret.TenantLabel] == "true" {
 			notes = append(notes, a.note("", fmt.Sprintf("tenants can read other passwords in the Secret %s: %s", a.kept.Name, strings.Join(others, ", "))))
+		}
+		for _, exposure := range a.exposures() {
+			notes = append(notes, a.note("", exposure))
 		}
 		for _, of := range a.accounts {
 			if of.secret != nil && a.objection(of) == "" {
@@ -31,8 +34,8 @@ func (m *Migration) Plan(ctx context.Context) ([]Note, error) {
 	return left.sorted(), err
 }
 
-// Convert gives each account that has none an account Secret with the password that is in use, and leaves all others as
-// they are. It returns what is left out.
+// Convert gives each account that has none an account Secret with the password that is in use, and replaces those whose
+// password has changed since. It returns what is left out.
 func (m *Migration) Convert(ctx context.Context) ([]Note, error) {
 	return m.write(ctx, func(ctx context.Context, a *application) []Note { return m.convert(ctx, a, "converted") })
 }
@@ -48,52 +51,51 @@ func (m *Migration) write(ctx context.Context, do func(context.Context, *applica
 
 func (m *Migration) convert(ctx context.Context, a *application, done string, dryRun ...string) []Note {
 	if err := m.record(ctx, a, dryRun); err != nil {
-		return append(a.notes, a.leave("", fmt.Sprintf("nothing is converted, for its chart cannot be written down at the Secret %s: %s", a.kept.Name, answer(err))))
+		return append(a.notes, a.leave("", fmt.Sprintf("not converted, because the Secret %s cannot be annotated: %s", a.kept.Name, answer(err))))
 	}
 	notes := a.notes
 	for _, of := range a.accounts {
-		if of.secret != nil {
-			if wrong := a.objection(of); wrong != "" {
-				notes = append(notes, a.leave(of.Name, wrong))
-			}
-			continue
+		var err error
+		var outcome string
+		if of.secret == nil {
+			outcome, err = done, m.convertAccount(ctx, a, of, dryRun)
+		} else if err = m.verify(ctx, a, of); errors.Is(err, errChanged) {
+			outcome, err = done+" again, because its password changed", m.convertAccount(ctx, a, of, dryRun)
+		} else if of.replaced() && of.key != "" && !a.reads(of) {
+			outcome = stillWorks
 		}
-		secret, err := m.newSecret(ctx, a, of)
 		if err != nil {
 			notes = append(notes, a.leave(of.Name, err.Error()))
-			continue
+		} else if outcome != "" {
+			notes = append(notes, a.note(of.Name, outcome))
 		}
-		if _, err := m.Client.CoreV1().Secrets(a.Namespace).Create(ctx, secret, metav1.CreateOptions{DryRun: dryRun}); err != nil {
-			notes = append(notes, a.leave(of.Name, answer(err)))
-			continue
-		}
-		notes = append(notes, a.note(of.Name, done))
 	}
 	return notes
 }
 
-// record writes down which chart the application has, before anything is converted: by that it is known later whether it
-// has another. It goes onto the Secret in which the chart keeps passwords, and so when that goes.
-func (m *Migration) record(ctx context.Context, a *application, dryRun []string) error {
-	if chart, _ := a.recorded(); chart != "" || a.kept == nil {
-		return nil
-	}
-	return m.patch(ctx, a.kept, map[string]any{"annotations": map[string]any{recordAnnotation: a.chart + "@" + a.version}}, nil, dryRun...)
-}
+const stillWorks = "it was minted or revoked, but the old password still works until the new chart runs"
 
-// patch changes metadata of a Secret, and data if there are any, if it is as it was read.
-func (m *Migration) patch(ctx context.Context, s *corev1.Secret, metadata, data map[string]any, dryRun ...string) error {
-	metadata["uid"], metadata["resourceVersion"] = s.UID, s.ResourceVersion
-	change := map[string]any{"metadata": metadata}
-	if len(data) > 0 { // null would take all away
-		change["data"] = data
-	}
-	patch, err := json.Marshal(change)
+// convertAccount writes an account's Secret. An outdated one is deleted first, because only the mint server may update a
+// password. If the run ends in between, the account is unconverted again.
+func (m *Migration) convertAccount(ctx context.Context, a *application, of account, dryRun []string) error {
+	secret, err := m.newSecret(ctx, a, of)
 	if err != nil {
 		return err
 	}
-	_, err = m.Client.CoreV1().Secrets(s.Namespace).Patch(ctx, s.Name, types.MergePatchType, patch, metav1.PatchOptions{DryRun: dryRun})
-	return err
+	if a.block.Format.Kind == definition.Webhook {
+		annotations := map[string]any{receiptPrefix + of.Segment: receipt(secret, string(a.kept.Data[of.key]))}
+		err = m.patch(ctx, a, map[string]any{"annotations": annotations}, nil, dryRun...)
+	}
+	if err == nil && of.secret != nil {
+		err = m.deleteSecret(ctx, of.secret, dryRun...)
+	}
+	if err == nil && (of.secret == nil || len(dryRun) == 0) {
+		_, err = m.Client.CoreV1().Secrets(a.Namespace).Create(ctx, secret, metav1.CreateOptions{DryRun: dryRun})
+	}
+	if err != nil {
+		return errors.New(answer(err))
+	}
+	return nil
 }
 
 // Undo deletes the account Secrets that hold nothing but what Convert wrote, of applications that still have the chart
@@ -107,19 +109,18 @@ func (m *Migration) undo(ctx context.Context, a *application) (notes []Note) {
 			continue
 		}
 		if switched {
-			notes = append(notes, a.leave(of.Name, "its Secret stays, for the application may read it: its chart is another than it was, or that is not known"))
+			notes = append(notes, a.leave(of.Name, "its account Secret is kept, because the application may already run a chart that reads it"))
 			continue
 		}
-		err := m.Client.CoreV1().Secrets(a.Namespace).Delete(ctx, of.secret.Name, metav1.DeleteOptions{
-			Preconditions: &metav1.Preconditions{UID: &of.secret.UID, ResourceVersion: &of.secret.ResourceVersion},
-		})
-		if err != nil {
+		if err := m.deleteSecret(ctx, of.secret); err != nil {
 			return append(notes, a.leave(of.Name, answer(err)))
 		}
-		notes = append(notes, a.note(of.Name, "its account Secret is deleted"))
+		notes = append(notes, a.note(of.Name, "deleted its account Secret"))
 	}
 	if !switched { // the next conversion begins anew
-		if err := m.patch(ctx, a.kept, map[string]any{"annotations": map[string]any{recordAnnotation: nil}}, nil); err != nil {
+		annotations := a.unprotected()
+		annotations[recordAnnotation] = nil
+		if err := m.patch(ctx, a, map[string]any{"annotations": annotations}, nil); err != nil {
 			notes = append(notes, a.leave("", answer(err)))
 		}
 	}

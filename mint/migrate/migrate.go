@@ -47,8 +47,8 @@ type Migration struct {
 	Definitions map[string]*informers.Definition // by kind
 	Webhooks    definition.Webhooks
 	Namespaces  []string
-	// Converted is the version from which on a kind's chart reads account Secrets, where it comes from the same source as
-	// the one before.
+	// Converted is, by kind, the first chart version that reads account Secrets. It decides where Helm's record of the
+	// release is inconclusive.
 	Converted map[string]string
 	// Tell is called for each application that was looked at, with what is to be said of it but for what is left out. It
 	// is called one at a time.
@@ -88,11 +88,11 @@ func Enrolled(ctx context.Context, client kubernetes.Interface, named []string) 
 	}
 	for _, name := range named {
 		if !slices.Contains(enrolled, name) {
-			return nil, fmt.Errorf("mintlog is not let into the namespace %s: run mintlog enroll %s", name, name)
+			return nil, fmt.Errorf("the namespace %s is not enrolled: run mintlog enroll %s", name, name)
 		}
 	}
 	if len(enrolled) == 0 {
-		return nil, errors.New("mintlog is let into no namespace: run mintlog enroll")
+		return nil, errors.New("no namespace is enrolled: run mintlog enroll")
 	}
 	return slices.DeleteFunc(enrolled, func(name string) bool { return len(named) > 0 && !slices.Contains(named, name) }), nil
 }
@@ -132,7 +132,7 @@ func (m *Migration) each(ctx context.Context, namespaces []string, do func(conte
 		all.Go(func() error {
 			applications, err := m.applications(ctx, namespace)
 			if err != nil && ctx.Err() == nil {
-				tell(namespace, []Note{{Text: "what is there cannot be read: " + answer(err), left: true}})
+				tell(namespace, []Note{{Text: "cannot list its Secrets and HelmReleases: " + answer(err), left: true}})
 			}
 			var some errgroup.Group
 			some.SetLimit(applicationsAtOnce)
@@ -140,7 +140,7 @@ func (m *Migration) each(ctx context.Context, namespaces []string, do func(conte
 				some.Go(func() error {
 					notes := a.notes
 					if !a.unknown && ctx.Err() == nil {
-						notes = do(ctx, a)
+						notes = m.visit(ctx, a, do)
 					}
 					tell(namespace, notes)
 					return ctx.Err()
@@ -194,11 +194,11 @@ func written(notes []Note) string {
 func answer(err error) string {
 	switch reason := apierrors.ReasonForError(err); {
 	case strings.Contains(err.Error(), "ValidatingAdmissionPolicy '"+policyprobe.AccountSecrets+"'"):
-		return "mintlog's admission policy refuses it: name a group of yours in the chart's value policies.migrators"
+		return "mintlog's admission policy denied it: add one of your groups to the chart value policies.migrators"
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err), apierrors.IsNotFound(err):
-		return "another has just changed it: run this again"
+		return "it was changed concurrently: run this again"
 	case reason != metav1.StatusReasonUnknown:
-		return "kube-apiserver answered " + string(reason)
+		return "kube-apiserver returned " + string(reason)
 	}
-	return "kube-apiserver did not answer, or refused without a reason: run this again"
+	return "kube-apiserver did not respond, or gave no reason: run this again"
 }

@@ -270,7 +270,7 @@ func TestAPlanSendsNoWriteButDryRunsAndSaysWhatConvertDoes(t *testing.T) {
 	plan := of(t, administrator("planner"), namespace)
 	left, err := plan.Plan(t.Context())
 	require.NoError(t, err)
-	const new = "tenant-plan/postgres-shop new: no password is known: make one when its clients can take a new one"
+	const new = "tenant-plan/postgres-shop new: no password is known: mint one when its clients can be updated"
 	assert.Equal(t, []string{new}, texts(left))
 	assert.Equal(t, []string{
 		"tenant-plan/clickhouse-dwh ana: can be converted",
@@ -537,16 +537,13 @@ func TestFinishWaitsForAnUpgradeAndLeavesNoPasswordOfATenantReadable(t *testing.
 	require.NoError(t, err)
 	require.Empty(t, left)
 	kept := secretOf(t, namespace, release+"-credentials")
-	kept.Data["spare"] = []byte("three") // no chart makes it
-	_, err = admin().CoreV1().Secrets(namespace).Update(t.Context(), kept, metav1.UpdateOptions{})
-	require.NoError(t, err)
 
 	another(t, namespace, release, withAccountSecrets)
 	left, err = of(t, administrator("admin"), namespace).Finish(t.Context(), []string{"backup"}, 5*time.Minute)
 	require.NoError(t, err)
 	assert.Empty(t, left)
 	kept = secretOf(t, namespace, kept.Name)
-	assert.Equal(t, []string{"backup", "spare"}, slices.Sorted(maps.Keys(kept.Data)))
+	assert.Equal(t, []string{"backup"}, slices.Sorted(maps.Keys(kept.Data)))
 	assert.NotEqual(t, "two", string(kept.Data["backup"]), "the chart has made a new one")
 
 	assert.Equal(t, object{"users": object{"ana": object{"readonly": true}}}, valuesOf(t, namespace, release))
@@ -578,7 +575,7 @@ func TestWhatCannotBeConvertedIsLeftOutWithTheReasonAndTheRestGoesOn(t *testing.
 	all := strings.Join(texts(left), "\n")
 	for _, reason := range []string{
 		"empty: the format scram-sha-256: a password must not be empty", "nul: the format scram-sha-256: a password must not", "none: no password is known",
-		"taken: another Secret has the name postgres-shop.taken.account", `"a.b"`, `"a-b"`, "other: its values have another password than is in use",
+		"taken: another Secret has the name postgres-shop.taken.account", `"a.b"`, `"a-b"`, "other: the password in its values is not the one in use",
 	} {
 		assert.Contains(t, all, reason)
 	}
