@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/mint/doctor"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
@@ -20,7 +22,7 @@ import (
 const doctorTimeout = 2 * time.Minute
 
 // errSick ends a doctor that has found something that does not work.
-var errSick = errors.New("something does not work; what to mend stands above")
+var errSick = errors.New("one or more checks failed: see the suggested fixes above")
 
 // doctorFlags say what is looked at, and with whose rights.
 type doctorFlags struct {
@@ -31,19 +33,24 @@ type doctorFlags struct {
 	apiServers []string
 	wait       time.Duration
 	output     string
+
+	mintAddress, servingSecret string
+	metrics                    []string
+	timeout, retention         time.Duration
 }
 
 func doctorCommand() *cobra.Command {
 	f := &doctorFlags{wait: 35 * time.Second}
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check a running installation from the outside, and say what to mend",
-		Long: `doctor looks at a running installation with your own rights. It prints what it
-saw and what to mend: OK, WARN or FAIL. It changes nothing, but asks for a new
-password in a dry run, which stands in the audit log.
+		Short: "Check a running installation and suggest fixes",
+		Long: `doctor checks a running installation with your own permissions. Each check reports
+OK, WARN or FAIL and suggests a fix. It changes nothing, but its dry-run mint
+appears in the audit log. Of Secrets it reads only metadata, except for the mint
+server's TLS Secret.
 
-It ends with status 1 if anything is FAIL. With --victorialogs, and --nats where
-the stream is not embedded, it can tell where an event got stuck.`,
+It exits with status 1 if any check fails. With --victorialogs, and --nats for an
+external stream, it identifies the component at which audit events stop.`,
 		Example: `  mintlog doctor --victorialogs http://victoria-logs:9428
   mintlog doctor --victorialogs http://victoria-logs:9428 --nats nats://nats:4222 -o json`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
@@ -53,19 +60,25 @@ the stream is not embedded, it can tell where an event got stuck.`,
 	f.archive.bind(flags)
 	f.stream.bind(flags)
 	bindOutput(flags, &f.output)
-	flags.Var(text{&f.credential, isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT whose mint is tried in a dry run; default: one that is there")
-	flags.StringArrayVar(&f.apiServers, "apiserver", nil, "URL of a kube-apiserver, like https://10.0.0.11:6443; give all, and a mint is tried through each; default: those that the cluster names")
-	flags.Var(span{&f.wait, time.Second}, "wait", "for how long the audit events of the dry run are waited for; a webhook holds them back for up to 30s")
+	flags.Var(text{&f.credential, isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT to use for the dry-run mint (default: any existing credential)")
+	flags.StringArrayVar(&f.apiServers, "apiserver", nil, "URL of a kube-apiserver, such as https://10.0.0.11:6443; repeat it to test each one (default: the endpoints of the kubernetes Service)")
+	flags.Var(span{&f.wait, time.Second}, "wait", "how long to wait for the dry run's audit events; the audit webhook batches them for up to 30s")
+	flags.Var(span{&f.timeout, time.Nanosecond}, "timeout", "time limit for all checks (default: five times --wait, at least 2m)")
+	flags.Var(span{&f.retention, time.Minute}, "retention", "how long the archive must keep events (default: the mint server's --retention)")
+	flags.StringVar(&f.servingSecret, "serving-secret", "", "TLS Secret of the mint server (default: mintlog-mint-tls)")
+	flags.Var(text{&f.mintAddress, isAddress}, "mint-address", "host:port of the mint server, to check the certificate it serves instead of the one in its Secret")
+	flags.StringArrayVar(&f.metrics, "metrics", nil, "metrics URL of a component, to check its version and log format; repeatable (default: ingest pods, through kube-apiserver)")
+	f.kubernetes.bindDeprecatedIdentities(flags)
 	return noArguments(c)
 }
 
 func isCredential(given string) error {
 	namespace, name, _ := strings.Cut(given, "/")
-	return unless(namespace != "" && name != "" && !strings.ContainsAny(name, "/") && !strings.ContainsAny(given, "?#%"), "it is like tenant-acme/postgres-orders.app")
+	return unless(namespace != "" && name != "" && !strings.ContainsAny(name, "/") && !strings.ContainsAny(given, "?#%"), "must have the form tenant-acme/postgres-orders.app")
 }
 
 func (f *doctorFlags) run(c *cobra.Command) (err error) {
-	ctx, cancel := context.WithTimeout(c.Context(), doctorTimeout)
+	ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(f.timeout, max(doctorTimeout, 5*f.wait)))
 	defer cancel()
 	p := newRuntime(slog.LevelError) // what becomes of the connection stands in the check's own words
 	defer func() { err = errors.Join(err, p.close()) }()
@@ -99,7 +112,12 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 func (f *doctorFlags) options(ctx context.Context, p runtime) (o doctor.Options, err error) {
 	for _, one := range f.apiServers {
 		if u, err := url.Parse(one); err != nil || u.Host == "" || u.Scheme != "https" {
-			return o, errors.New("--apiserver: each is a URL like https://10.0.0.11:6443")
+			return o, errors.New("--apiserver must be a URL such as https://10.0.0.11:6443")
+		}
+	}
+	for _, one := range f.metrics {
+		if u, err := url.Parse(one); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return o, errors.New("--metrics must be a URL such as http://localhost:9404/metrics")
 		}
 	}
 	if err := errors.Join(f.stream.validate(), f.archive.validate()); err != nil {
@@ -111,12 +129,17 @@ func (f *doctorFlags) options(ctx context.Context, p runtime) (o doctor.Options,
 	}
 	mintlog, _ := c.installation(ctx) // where it cannot be seen the checks look at the usual one, and say what is wrong
 	o = doctor.Options{Config: c.config, Identities: enrolment.Usual, APIServers: f.apiServers, Wait: f.wait}
-	if found, err := enrolment.Find(ctx, c.client); err == nil {
+	if found, err := f.kubernetes.findIdentities(ctx, c); err == nil {
 		o.Identities = found
 	}
 	if o.Retention, err = time.ParseDuration(mintlog.told["--retention"]); err != nil {
 		o.Retention = defaultRetention
 	}
+	o.Retention = cmp.Or(f.retention, o.Retention)
+	o.MintAddress, o.ServingSecret, o.Metrics, o.Version = f.mintAddress, f.servingSecret, f.metrics, version.Number()
+	o.Strict = cmp.Or(mintlog.told["--attribution"], eventual) != eventual
+	o.AttributionDeadline, _ = time.ParseDuration(mintlog.told["--attribution-deadline"]) // 0 if it is not set
+	o.FrontProxyNames = strings.FieldsFunc(mintlog.told["--front-proxy-names"], func(r rune) bool { return r == ',' })
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
 	if f.archive.url != "" {
 		if o.Archive, err = f.archive.openOf(mintlog); err != nil {
@@ -143,7 +166,7 @@ func printResults(out io.Writer, width int, results []doctor.Result) error {
 		for _, f := range r.Findings {
 			lines := printable.Fold(printable.Escape(f.Seen), "", room)
 			if f.Mend != "" && f.Verdict != doctor.OK {
-				lines = append(lines, printable.Fold("mend: "+printable.Escape(f.Mend), "  ", room)...)
+				lines = append(lines, printable.Fold("fix: "+printable.Escape(f.Mend), "  ", room)...)
 			}
 			verdict := string(f.Verdict)
 			for _, line := range lines {

@@ -34,7 +34,7 @@ func TestADoctorWithoutAClusterEndsWithEveryCheckAndAnError(t *testing.T) {
 	}
 	require.NoError(t, json.Unmarshal(out.Bytes(), &printed))
 	assert.Equal(t, doctor.Fail, printed.Verdict)
-	require.Len(t, printed.Checks, 11)
+	require.Len(t, printed.Checks, 15)
 	for _, check := range printed.Checks {
 		assert.NotEqual(t, doctor.OK, check.Verdict, check.Check)
 		assert.NotEmpty(t, check.Findings, check.Check)
@@ -55,7 +55,7 @@ func TestResultsArePrintedWithWhatToMend(t *testing.T) {
 	assert.Equal(t, `CHECK    VERDICT   SEEN
 pods     OK        it answers
 grants   FAIL      none for \x1b[2J
-                     mend: see the log
+                     fix: see the log
          OK        others
 `, out.String())
 }
@@ -73,6 +73,6 @@ func TestOnATerminalResultsAreFoldedToItsWidth(t *testing.T) {
 	}
 	assert.Equal(t, 40, strings.Count(out.String(), "seven"))
 	assert.Contains(t, out.String(), "\nfront-proxy   FAIL      seven letters seven")
-	assert.Contains(t, out.String(), "\n                          mend: seven")
+	assert.Contains(t, out.String(), "\n                          fix: seven")
 	assert.Contains(t, out.String(), "OK        "+strings.Repeat("x", 100)+"\n", "a word is whole")
 }

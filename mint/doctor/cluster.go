@@ -11,6 +11,7 @@ import (
 	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,6 +24,7 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/internal/legacy"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -35,9 +37,10 @@ const (
 	getFrontProxy   right = "get the configmap extension-apiserver-authentication in the namespace kube-system"
 	getKinds        right = "get the configmap " + kindsRecord + " in mintlog's namespace"
 	listPods        right = "list pods in mintlog's namespace"
+	listWorkloads   right = "list deployments, statefulsets and daemonsets in mintlog's namespace"
 	listPolicies    right = "list validatingadmissionpolicybindings and validatingadmissionpolicies"
 	listDefinitions right = "list applicationdefinitions.cozystack.io"
-	listReleases    right = "list helmreleases.helm.toolkit.fluxcd.io in all namespaces"
+	listReleases    right = "list helmreleases and accountsets in all namespaces"
 	listSecrets     right = "list secrets in all namespaces"
 	listBindings    right = "list rolebindings in all namespaces"
 	listRoles       right = "list roles in all namespaces"
@@ -52,6 +55,7 @@ type cluster struct {
 	frontProxy  map[string]string // as kube-apiserver publishes it
 	kinds       map[string]string // when the accounts role first saw the block of each
 	pods        []corev1.Pod
+	workloads   []workload
 	policies    map[string]*admissionv1.ValidatingAdmissionPolicy
 	bound       map[string]bool // policies, to deny
 	definitions []*informers.Definition
@@ -70,7 +74,7 @@ func (c *cluster) the(right right) error { return c.reads[right]() }
 func (d *Doctor) newCluster(background context.Context) *cluster {
 	c := &cluster{reads: map[right]func() error{}}
 	for right, read := range map[right]func(context.Context, *cluster) error{
-		getAPIService: d.readAPIService, getFrontProxy: d.readFrontProxy, getKinds: d.readKinds, listPods: d.readPods,
+		getAPIService: d.readAPIService, getFrontProxy: d.readFrontProxy, getKinds: d.readKinds, listPods: d.readPods, listWorkloads: d.readWorkloads,
 		listPolicies: d.readPolicies, listDefinitions: d.readDefinitions, listReleases: d.readReleases,
 		listSecrets: d.readSecrets, listBindings: d.readBindings, listRoles: d.readRoles, listTemplates: d.readTemplates,
 	} {
@@ -106,9 +110,9 @@ func (d *Doctor) readConfigMap(ctx context.Context, namespace, name string) (map
 }
 
 func (d *Doctor) readPods(ctx context.Context, c *cluster) error {
-	list, err := d.client.CoreV1().Pods(d.Identities.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=mintlog"})
+	list, err := d.client.CoreV1().Pods(d.Identities.Namespace).List(ctx, chartObjects)
 	if err == nil {
-		c.pods = list.Items
+		c.pods = slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return p.Labels[batchv1.JobNameLabel] != "" })
 	}
 	return err
 }
@@ -163,12 +167,29 @@ type release struct {
 }
 
 func (d *Doctor) readReleases(ctx context.Context, c *cluster) error {
-	return d.each(ctx, informers.ReleaseResource, metav1.ListOptions{LabelSelector: accountsecret.KindLabel}, func(m *metav1.PartialObjectMetadata) {
+	err := d.each(ctx, informers.ReleaseResource, metav1.ListOptions{LabelSelector: accountsecret.KindLabel}, func(m *metav1.PartialObjectMetadata) {
 		c.releases = append(c.releases, release{
 			NamespacedName: types.NamespacedName{Namespace: m.Namespace, Name: m.Name}, kind: m.Labels[accountsecret.KindLabel],
 			created: m.CreationTimestamp.Time, leaving: m.DeletionTimestamp != nil,
 		})
 	})
+	if err != nil && !apierrors.IsNotFound(err) { // either CRD may be absent
+		return err
+	}
+	sets, err := d.objects.Resource(informers.AccountSetResource).List(ctx, metav1.ListOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for i := range sets.Items {
+		set := informers.ReadAccountSet(&sets.Items[i])
+		c.releases = append(c.releases, release{
+			NamespacedName: types.NamespacedName{Namespace: set.Namespace, Name: set.Name}, kind: set.Kind, created: set.CreationTimestamp, leaving: set.Deleting,
+		})
+	}
+	return nil
 }
 
 // each lists the metadata of objects in all namespaces, and nothing of what is in them.
@@ -216,14 +237,12 @@ func (d *Doctor) readSecrets(ctx context.Context, c *cluster) error {
 	}
 	c.passwords = map[types.NamespacedName]passwords{}
 	return d.each(ctx, secrets, metav1.ListOptions{FieldSelector: "type=" + string(corev1.SecretTypeOpaque)}, func(m *metav1.PartialObjectMetadata) {
-		for _, suffix := range []string{"-credentials", "-auth"} {
-			if name, ok := strings.CutSuffix(m.Name, suffix); ok {
-				of := types.NamespacedName{Namespace: m.Namespace, Name: name}
-				if c.passwords[of] == nil {
-					c.passwords[of] = passwords{}
-				}
-				c.passwords[of].read(m, suffix == "-auth")
+		if name, ok := legacy.Release(m.Name); ok {
+			of := types.NamespacedName{Namespace: m.Namespace, Name: name}
+			if c.passwords[of] == nil {
+				c.passwords[of] = passwords{}
 			}
+			c.passwords[of].read(m)
 		}
 	})
 }
@@ -246,7 +265,7 @@ func readSecret(m *metav1.PartialObjectMetadata) (secret, bool) {
 
 // read finds the keys of a Secret, and when they were written, in what kube-apiserver notes of its writers: so no password is
 // read.
-func (p passwords) read(m *metav1.PartialObjectMetadata, shared bool) {
+func (p passwords) read(m *metav1.PartialObjectMetadata) {
 	for _, writer := range m.ManagedFields {
 		var fields struct {
 			Data       map[string]any `json:"f:data"`
@@ -256,8 +275,9 @@ func (p passwords) read(m *metav1.PartialObjectMetadata, shared bool) {
 			continue
 		}
 		for _, field := range slices.AppendSeq(slices.Collect(maps.Keys(fields.Data)), maps.Keys(fields.StringData)) {
-			account, err := accountsecret.Segment(strings.TrimPrefix(field, "f:"))
-			if shared {
+			key := strings.TrimPrefix(field, "f:")
+			account, err := accountsecret.Segment(key)
+			if legacy.Shared(m.Name, key) {
 				account = ""
 			}
 			if err == nil && writer.Time.After(p[account]) {

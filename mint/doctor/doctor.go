@@ -69,6 +69,14 @@ type Options struct {
 	Retention  time.Duration        // the mint server's
 	Credential types.NamespacedName // what the dry runs are asked of; empty: one that is there
 	Wait       time.Duration        // for the audit events of each dry run
+
+	Strict              bool          // the mint server runs in strict mode, which requires RequestReceived events
+	AttributionDeadline time.Duration // the mint server's; 0 is the default
+	FrontProxyNames     []string      // the mint server's, if it does not take them from kube-apiserver
+	MintAddress         string        // where to read the serving certificate; empty: from ServingSecret
+	ServingSecret       string        // empty: the chart's
+	Metrics             []string      // URLs of components' metrics; empty: ingest pods are scraped through kube-apiserver
+	Version             string        // of the caller, to compare with the components at Metrics
 }
 
 // checkTimeout is how long a check may take, but for the one that waits for audit events.
@@ -108,8 +116,8 @@ type check struct {
 }
 
 func (d *Doctor) checks() []check {
-	return []check{
-		{name: "pods", needs: []right{listPods}, look: d.lookAtPods},
+	checks := []check{
+		{name: "pods", needs: []right{listPods}, look: d.checkPods},
 		{name: "api-service", needs: []right{getAPIService}, look: d.lookAtAPIService},
 		{name: "front-proxy", needs: []right{getFrontProxy}, look: d.lookAtFrontProxy},
 		{name: "policies", needs: []right{listPolicies}, look: d.lookAtPolicies},
@@ -120,7 +128,15 @@ func (d *Doctor) checks() []check {
 		{name: "stream", look: d.lookAtStream},
 		{name: "archive", look: d.lookAtArchive},
 		{name: "histories", needs: []right{listSecrets}, look: d.lookAtHistories},
+		{name: "api", look: d.checkAPI},
+		{name: "serving-certificate", needs: []right{getAPIService}, look: d.checkCertificate},
+		{name: "clocks", look: d.checkClocks},
+		{name: "log-format", look: d.checkLogFormat},
 	}
+	if len(d.Metrics) > 0 {
+		checks = append(checks, check{name: "versions", look: d.checkVersions})
+	}
+	return checks
 }
 
 // Run makes all checks at once, each by itself, and returns their results in a fixed order when all are done or ctx is.
@@ -193,9 +209,9 @@ func fail(mend, format string, a ...any) Finding {
 // unseen is what a check comes to that could not look.
 func unseen(err error, right right) Finding {
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		return warn(fmt.Sprintf("look with an identity that may %s", right), "not looked at: the right to %s is missing", right)
+		return warn(fmt.Sprintf("run doctor as a user who can %s", right), "not checked: missing permission to %s", right)
 	}
-	return fail("see that kube-apiserver can be reached with this kubeconfig and that what is asked for is installed", "cannot %s: %s", right, words(err))
+	return fail("check that this kubeconfig reaches kube-apiserver and that the resource is installed", "cannot %s: %s", right, words(err))
 }
 
 // words are an error without what an API server says, which may quote what is stored.
@@ -203,9 +219,9 @@ func words(err error) string {
 	var status apierrors.APIStatus
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return "no answer in time"
+		return "timed out"
 	case errors.As(err, &status):
-		return fmt.Sprintf("kube-apiserver answered %d %s", status.Status().Code, status.Status().Reason)
+		return fmt.Sprintf("kube-apiserver returned %d %s", status.Status().Code, status.Status().Reason)
 	}
 	return err.Error()
 }

@@ -82,7 +82,7 @@ func TestAnAPIServiceIsJudgedByItsConditionAndItsTrust(t *testing.T) {
 	f(Fail, "", "there is no APIService", "install")
 	f(Fail, `{}`, "names no Service")
 	f(Fail, available(`"status": "False", "reason": "FailedDiscoveryCheck", "message": "connection refused"`), "FailedDiscoveryCheck", "connection refused", "mint server runs")
-	f(Fail, `{"spec": {`+service+`}}`, "has not said")
+	f(Fail, `{"spec": {`+service+`}}`, "has not reported")
 	f(Fail, `{"spec": {"insecureSkipTLSVerify": true, `+service+`}}`, "insecureSkipTLSVerify")
 }
 
@@ -137,9 +137,9 @@ func TestAPolicyMustBeThereBoundCompiledAndInForce(t *testing.T) {
 	f("does not compile at spec.validations[2].expression", &admissionv1.ValidatingAdmissionPolicy{Status: admissionv1.ValidatingAdmissionPolicyStatus{
 		TypeChecking: &admissionv1.TypeChecking{ExpressionWarnings: []admissionv1.ExpressionWarning{{FieldRef: "spec.validations[2].expression"}}},
 	}}, true)
-	expect(t, []Finding{judgeTry(name, nil)}, OK, "denied what it must")
+	expect(t, []Finding{judgeTry(name, nil)}, OK, "denied the test write")
 	expect(t, []Finding{judgeTry(name, policyprobe.ErrOpen)}, Fail, "not in force")
-	expect(t, []Finding{judgeTry(name, errors.New("timeout"))}, Warn, "could not be tried")
+	expect(t, []Finding{judgeTry(name, errors.New("timeout"))}, Warn, "could not be tested")
 }
 
 func TestADefinitionThatIsNotServedIsNamedWithTheReason(t *testing.T) {
@@ -153,7 +153,7 @@ func TestADefinitionThatIsNotServedIsNamedWithTheReason(t *testing.T) {
 	f(OK, seen, "1 kinds are served: Postgres", served, plain)
 	f(Fail, nil, "has not seen the kinds Postgres", served)
 	f(Fail, seen, "the kind Redis is not served, by the definition redis: unknown format", served, &informers.Definition{Name: "redis", Kind: "Redis", HasBlock: true, Err: errors.New("unknown format")})
-	f(Fail, seen, "several definitions are of it: other, postgres", served, &informers.Definition{Name: "other", Kind: "Postgres"})
+	f(Fail, seen, "it has several definitions: other, postgres", served, &informers.Definition{Name: "other", Kind: "Postgres"})
 	f(Warn, seen, "no kind is served", plain)
 }
 
@@ -194,15 +194,15 @@ func TestEnrolmentsMustMatchWhereApplicationsAre(t *testing.T) {
 	f(Fail, func(c *cluster) { c.enrolled[0].Namespace = "beta" }, "acme is not enrolled and has 2 account Secrets", "mintlog enroll acme")
 	f(Warn, func(c *cluster) { c.releases = append(c.releases, application("beta", "b")) }, "beta (1)", "mintlog enroll NAMESPACE")
 	f(Warn, func(c *cluster) { c.releases, c.secrets = nil, nil }, "without an application of a served kind: acme", "mintlog unenroll")
-	f(Fail, func(c *cluster) { c.enrolled[0].Accounts = false }, "by half: the accounts role", "mintlog enroll acme")
-	f(Fail, func(c *cluster) { c.enrolled[0].Mint = false }, "by half: the mint server")
+	f(Fail, func(c *cluster) { c.enrolled[0].Accounts = false }, "partially enrolled: the accounts controller", "mintlog enroll acme")
+	f(Fail, func(c *cluster) { c.enrolled[0].Mint = false }, "partially enrolled: the mint server")
 	f(Warn, func(c *cluster) { c.enrolled[0].Others = []string{"user eve"} }, "user eve")
 	f(Warn, func(c *cluster) { c.enrolled, c.releases, c.secrets = nil, nil, nil }, "no namespace is enrolled")
 }
 
 func TestANamespaceThatCozystackServesItselfIsNamedWhereMintlogDoesToo(t *testing.T) {
 	expect(t, doctor.lookAtEnrolments(t.Context(), acme(func(c *cluster) { c.templates = map[string]bool{"acme": true} })), Fail,
-		"Cozystack makes account Secrets itself in namespaces where mintlog does: acme", "its upgrade stops", "mintlog unenroll")
+		"both Cozystack and mintlog manage account Secrets in: acme", "its upgrade stops", "mintlog unenroll")
 	theirs := acme(func(c *cluster) {
 		c.templates = map[string]bool{"theirs": true}
 		c.secrets = append(c.secrets, account("theirs", "postgres-b", "app"))
@@ -216,18 +216,18 @@ func TestTheProjectorMustReachEachAccountSecret(t *testing.T) {
 		t.Helper()
 		expect(t, doctor.lookAtGrants(t.Context(), acme(change)), verdict, words...)
 	}
-	f(OK, func(*cluster) {}, "the projector reaches 2 account Secrets")
-	f(Fail, func(c *cluster) { c.roles = nil }, "acme/postgres-a.one.account, acme/postgres-a.two.account", "accounts role")
+	f(OK, func(*cluster) {}, "the projector can access 2 account Secrets")
+	f(Fail, func(c *cluster) { c.roles = nil }, "acme/postgres-a.one.account, acme/postgres-a.two.account", "accounts controller")
 	f(Fail, func(c *cluster) {
 		c.bindings[0].Subjects = append(c.bindings[0].Subjects, rbacv1.Subject{Kind: "User", Name: "eve"})
-	}, "others than the projector", "acme/credentials-postgres-a")
+	}, "other than the projector", "acme/credentials-postgres-a")
 	f(Fail, func(c *cluster) { c.bindings = nil }, "acme/postgres-a.one.account, acme/postgres-a.two.account")
-	f(Fail, func(c *cluster) { c.secrets = append(c.secrets, account("acme", "postgres-a", "three")) }, "may not reach", "acme/postgres-a.three.account")
+	f(Fail, func(c *cluster) { c.secrets = append(c.secrets, account("acme", "postgres-a", "three")) }, "cannot access", "acme/postgres-a.three.account")
 	f(Fail, func(c *cluster) { c.secrets[1].labelled = false }, "without their label", "acme/postgres-a.two.account", "break-glass")
 	f(Warn, func(c *cluster) { c.secrets = append(c.secrets, account("acme", "postgres-gone", "app")) }, "acme/postgres-gone.app.account")
 
-	f(OK, func(c *cluster) { c.enrolled, c.roles, c.bindings = nil, nil, nil }, "reaches 0")
-	f(OK, func(c *cluster) { c.secrets = c.secrets[:1] }, "1 accounts are older than mintlog's work on their kind, and keep the password that they have until their first mint or a migration: acme/postgres-a.two")
+	f(OK, func(c *cluster) { c.enrolled, c.roles, c.bindings = nil, nil, nil }, "can access 0")
+	f(OK, func(c *cluster) { c.secrets = c.secrets[:1] }, "1 accounts predate mintlog and keep their existing password until their first mint or a migration: acme/postgres-a.two")
 	f(OK, func(c *cluster) {
 		young := account("acme", "postgres-a", "new")
 		young.created = now
@@ -242,7 +242,8 @@ func TestAChartThatGoesOnMakingPasswordsIsNamed(t *testing.T) {
 				Time: &metav1.Time{Time: at}, FieldsV1: metav1.NewFieldsV1(`{"f:data": {".": {}, "f:` + key + `": {}}, "f:type": {}}`),
 			}}}}
 			p := passwords{}
-			p.read(m, name == "-auth")
+			m.Name = "postgres-a" + name
+			p.read(m)
 			c.passwords = map[types.NamespacedName]passwords{{Namespace: "acme", Name: "postgres-a"}: p}
 		}
 	}
@@ -272,11 +273,14 @@ func TestTheEventsOfADryRunTellWhichPartHoldsThemBack(t *testing.T) {
 	f(Fail, func(e *eventFacts) { e.stream, e.archive = none, none }, "none of its audit events arrived in the stream within 30s", "ingest runs")
 	f(Fail, func(e *eventFacts) { e.archive = none }, "arrived in the archive", "the archiver runs")
 	f(Fail, func(e *eventFacts) { e.stream, e.archive = arrival{}, none }, "ingest, the stream and the archiver", "--nats")
-	f(Fail, func(e *eventFacts) { e.archive.received, e.stream.received = false, false }, "RequestReceived did not", "policy.yaml")
+	f(Warn, func(e *eventFacts) { e.archive.received, e.stream.received = false, false }, "attribution works")
+	f(Fail, func(e *eventFacts) { e.stream.received, e.archive = false, none }, "the archiver runs")
+	f(Warn, func(e *eventFacts) { e.stream, e.archive, e.delayExpected = none, none, true }, "inside the attribution deadline")
+	f(Fail, func(e *eventFacts) { e.archive.received, e.stream.received, e.strict = false, false, true }, "RequestReceived did not", "policy.yaml")
 	f(Fail, func(e *eventFacts) { e.archive.final = false }, "the final audit event did not")
-	f(Warn, func(e *eventFacts) { e.archive = arrival{asked: true, err: errors.New("connection refused")} }, "see the check archive", "connection refused")
-	f(Warn, func(e *eventFacts) { e.stream = arrival{asked: true, err: errors.New("no responders")} }, "see the check stream")
-	f(Warn, func(e *eventFacts) { e.answer = answer{code: http.StatusForbidden} }, "the right to create credentials/mint of acme/postgres-a.app is missing")
+	f(Warn, func(e *eventFacts) { e.archive = arrival{asked: true, err: errors.New("connection refused")} }, "see the archive check", "connection refused")
+	f(Warn, func(e *eventFacts) { e.stream = arrival{asked: true, err: errors.New("no responders")} }, "see the stream check")
+	f(Warn, func(e *eventFacts) { e.answer = answer{code: http.StatusForbidden} }, "missing permission to create credentials/mint for acme/postgres-a.app")
 	f(Fail, func(e *eventFacts) {
 		e.answer = answer{code: http.StatusServiceUnavailable, message: "the format's webhook is down"}
 	}, "503: the format's webhook is down")
@@ -345,7 +349,7 @@ func TestTheArchiveMustKeepEventsForAsLongAsTheMintServerCountsOnThem(t *testing
 	const day = 24 * time.Hour
 	expect(t, []Finding{judgeRetention(30*day, 30*day)}, OK, "30 days")
 	expect(t, []Finding{judgeRetention(7*day, 30*day)}, Fail, "7 days", "-retentionPeriod", "--retention")
-	expect(t, []Finding{judgeRetention(0, 30*day)}, Warn, "does not say")
+	expect(t, []Finding{judgeRetention(0, 30*day)}, Warn, "does not report")
 }
 
 func TestANewestOperationWithoutANameIsTold(t *testing.T) {
@@ -357,7 +361,7 @@ func TestANewestOperationWithoutANameIsTold(t *testing.T) {
 		expect(t, doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{s}}), verdict, words...)
 	}
 	f(OK, func(s *secret) { s.named = true }, "each of 1 accounts")
-	f(Warn, func(*secret) {}, "1 accounts whose newest operation bears no name: acme/postgres-a.one", "kubectl credentials history")
+	f(Warn, func(*secret) {}, "1 accounts whose newest operation is unattributed: acme/postgres-a.one", "kubectl credentials history")
 	f(OK, func(s *secret) { s.newest.At = now.Add(-time.Minute) }, "each of 0 accounts")
 	f(OK, func(s *secret) { s.newest.Operation = ledger.Create })
 	f(OK, func(s *secret) { s.labelled = false })
@@ -365,8 +369,8 @@ func TestANewestOperationWithoutANameIsTold(t *testing.T) {
 
 func TestWhatCannotBeLookedAtNamesTheRightThatIsMissing(t *testing.T) {
 	secrets := schema.GroupResource{Resource: "secrets"}
-	expect(t, []Finding{unseen(apierrors.NewForbidden(secrets, "", errors.New("no")), listSecrets)}, Warn, "the right to list secrets in all namespaces is missing", "may list secrets")
-	expect(t, []Finding{unseen(context.DeadlineExceeded, listSecrets)}, Fail, "no answer in time")
+	expect(t, []Finding{unseen(apierrors.NewForbidden(secrets, "", errors.New("no")), listSecrets)}, Warn, "missing permission to list secrets in all namespaces", "can list secrets")
+	expect(t, []Finding{unseen(context.DeadlineExceeded, listSecrets)}, Fail, "timed out")
 	quoting := apierrors.NewInvalid(schema.GroupKind{Kind: "Secret"}, "x", nil)
 	quoting.ErrStatus.Message = "the stored password hunter2"
 	assert.NotContains(t, words(quoting), "hunter2")

@@ -61,6 +61,8 @@ type eventFacts struct {
 	auditID         string
 	answer          answer
 	waited          time.Duration
+	strict          bool
+	delayExpected   bool // the attribution deadline was raised beyond the wait, for a log that arrives late
 	stream, archive arrival
 }
 
@@ -115,9 +117,10 @@ func apiServersOf(host string, endpoints []discoveryv1.EndpointSlice) []string {
 
 func (d *Doctor) tryThrough(ctx context.Context, server string, credential types.NamespacedName) []Finding {
 	f := eventFacts{credential: credential, auditID: uuid.NewString(), stream: arrival{asked: d.Stream != nil}, archive: arrival{asked: d.Archive != nil}}
+	f.strict, f.delayExpected = d.Strict, d.AttributionDeadline > max(d.Wait, settled)
 	var err error
 	if f.answer, err = d.dryRun(ctx, server, credential, f.auditID); err != nil {
-		return []Finding{warn("look from where every kube-apiserver can be reached, or name their URLs with --apiserver", "the dry-run mint of %s had no answer: %s", credential, words(err))}
+		return []Finding{warn("run doctor from a host that reaches every kube-apiserver, or pass their URLs with --apiserver", "the dry-run mint of %s got no response: %s", credential, words(err))}
 	}
 	if f.answer.code == http.StatusCreated {
 		d.await(ctx, &f)
@@ -133,7 +136,7 @@ func (d *Doctor) chooseCredential(c *cluster) (types.NamespacedName, *Finding) {
 	for _, right := range []right{listSecrets, listReleases, listDefinitions, listBindings} {
 		if err := c.the(right); err != nil {
 			f := unseen(err, right)
-			f.Mend += "; or name one with --credential"
+			f.Mend += "; or choose a credential with --credential"
 			return types.NamespacedName{}, &f
 		}
 	}
@@ -149,7 +152,7 @@ func (d *Doctor) chooseCredential(c *cluster) (types.NamespacedName, *Finding) {
 			return types.NamespacedName{Namespace: s.Namespace, Name: s.credential()}, nil
 		}
 	}
-	f := warn("name one with --credential, or install an application of a served kind in an enrolled namespace", "not tried: there is no account whose mint could be tried")
+	f := warn("choose a credential with --credential, or install an application of a served kind in an enrolled namespace", "not checked: there is no account for a dry-run mint")
 	return types.NamespacedName{}, &f
 }
 
@@ -215,44 +218,48 @@ func (d *Doctor) await(ctx context.Context, f *eventFacts) {
 func judgeEvents(f eventFacts) []Finding {
 	switch {
 	case f.answer.code == http.StatusForbidden || f.answer.code == http.StatusUnauthorized:
-		return []Finding{warn("look with an identity that may create credentials/mint in the namespace "+f.credential.Namespace, "not tried: the right to create credentials/mint of %s is missing", f.credential)}
+		return []Finding{warn("run doctor as a user who can create credentials/mint in the namespace "+f.credential.Namespace, "not checked: missing permission to create credentials/mint for %s", f.credential)}
 	case f.answer.code != http.StatusCreated:
-		return []Finding{fail("see the check api-service, and the mint server's log", "the dry-run mint of %s was answered %d: %s", f.credential, f.answer.code, f.answer.message)}
+		return []Finding{fail("see the api-service check and the mint server's log", "the dry-run mint of %s returned %d: %s", f.credential, f.answer.code, f.answer.message)}
 	}
-	findings := []Finding{good("a dry-run mint of %s was answered in %s (audit id %s)", f.credential, f.answer.took.Round(time.Millisecond), f.auditID)}
+	findings := []Finding{good("a dry-run mint of %s succeeded in %s (audit id %s)", f.credential, f.answer.took.Round(time.Millisecond), f.auditID)}
 	if !f.stream.asked && !f.archive.asked {
-		return append(findings, warn("give --victorialogs or --nats", "whether its audit events arrive was not looked at: no place to ask was given"))
+		return append(findings, warn("pass --victorialogs or --nats", "the arrival of its audit events was not checked"))
 	}
-	waited := f.waited.Round(time.Second)
 	if f.stream.asked {
-		findings = append(findings, judgeArrival("the stream", f.stream, waited,
-			"see that ingest runs and follows the log of every kube-apiserver (its log, mintlog_ingest metrics), and that kube-apiserver writes one: --audit-policy-file with deploy/audit/policy.yaml, --audit-log-path or --audit-webhook-config-file",
-			"see the check stream"))
+		findings = append(findings, f.judgeArrival("the stream", f.stream,
+			"check that ingest runs and follows the log of every kube-apiserver (its log, mintlog_ingest metrics), and that kube-apiserver writes one: --audit-policy-file with deploy/audit/policy.yaml, --audit-log-path or --audit-webhook-config-file",
+			"see the stream check"))
 	}
 	if f.archive.asked {
-		mend := "see that ingest, the stream and the archiver run, and that kube-apiserver writes an audit log; with --nats this check tells which of them"
+		mend := "check that ingest, the stream and the archiver run, and that kube-apiserver writes an audit log; with --nats this check identifies the component"
 		switch {
-		case f.stream.complete():
-			mend = "see that the archiver runs, and its log: the events are in the stream"
+		case f.stream.final:
+			mend = "check that the archiver runs, and read its log: the events are in the stream"
 		case f.stream.asked && f.stream.err == nil && !f.archive.complete() && f.archive.err == nil: // said above
 			return findings
 		}
-		findings = append(findings, judgeArrival("the archive", f.archive, waited, mend, "see the check archive"))
+		findings = append(findings, f.judgeArrival("the archive", f.archive, mend, "see the archive check"))
 	}
 	return findings
 }
 
-func judgeArrival(place string, a arrival, waited time.Duration, mend, unasked string) Finding {
-	const policy = "take deploy/audit/policy.yaml as kube-apiserver's --audit-policy-file, or put its rules first in yours"
+func (f eventFacts) judgeArrival(place string, a arrival, mend, unasked string) Finding {
+	waited := f.waited.Round(time.Second)
+	const policy = "use deploy/audit/policy.yaml as kube-apiserver's --audit-policy-file, or put its rules first in yours"
 	switch {
 	case a.complete():
 		return good("both its audit events arrived in %s, the last after %s", place, a.after.Round(10*time.Millisecond))
 	case a.err != nil && !errors.Is(a.err, context.DeadlineExceeded):
-		return warn(unasked, "whether its audit events arrived in %s is not known: %s", place, words(a.err))
+		return warn(unasked, "cannot tell whether its audit events arrived in %s: %s", place, words(a.err))
+	case a.final && !f.strict:
+		return warn("if you control the audit policy, "+policy, "its final audit event arrived in %s, but RequestReceived did not within %s: attribution works, but strict mode would not", place, waited)
+	case !a.final && f.delayExpected:
+		return warn("run doctor with a --wait as long as the attribution deadline", "its final audit event did not arrive in %s within %s, which is still inside the attribution deadline", place, waited)
 	case a.final:
 		return fail(policy+": it must not omit the stage RequestReceived of mint and revoke", "its final audit event arrived in %s, and RequestReceived did not within %s", place, waited)
 	case a.received:
 		return fail(policy+": it must record the stage ResponseComplete", "its RequestReceived arrived in %s, and the final audit event did not within %s", place, waited)
 	}
-	return fail(mend, "none of its audit events arrived in %s within %s: whatever is minted now is Unattributed", place, waited)
+	return fail(mend, "none of its audit events arrived in %s within %s: new operations will be Unattributed", place, waited)
 }

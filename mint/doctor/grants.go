@@ -57,25 +57,25 @@ func (d *Doctor) lookAtGrants(_ context.Context, c *cluster) []Finding {
 	}
 	var findings []Finding
 	if len(shared) > 0 {
-		findings = append(findings, fail("delete them, and see who made them: the accounts role makes its own anew", "RoleBindings by which others than the projector reach account Secrets: %s", some(shared)))
+		findings = append(findings, fail("delete them and find out who created them; the accounts controller recreates its own", "RoleBindings that give subjects other than the projector access to account Secrets: %s", some(shared)))
 	}
 	if len(ungranted) > 0 {
-		findings = append(findings, fail("see that the accounts role runs, and its log: it keeps the grants", "account Secrets that the projector may not reach, so that they have no history: %s", some(ungranted)))
+		findings = append(findings, fail("check the pod and log of the accounts controller, which manages these Roles", "account Secrets that the projector cannot access, so they have no history: %s", some(ungranted)))
 	}
 	if len(bypassed) > 0 {
-		findings = append(findings, fail("have the chart of the kind read the account Secrets (docs/kinds.md); until then take the passwords from <release>-credentials or <release>-auth",
-			"applications whose chart went on making passwords of its own after their accounts were there, so that a mint reaches no engine: %s", some(bypassed)))
+		findings = append(findings, fail("change the chart to read the account Secrets (docs/kinds.md); until then use the passwords in <release>-credentials or <release>-auth",
+			"applications whose chart still generates its own passwords, so a mint reaches no engine: %s", some(bypassed)))
 	}
 	if len(unlabelled) > 0 {
-		findings = append(findings, fail("put the label "+accountsecret.Label+"=true back (it takes the break-glass group)", "account Secrets without their label, which nobody can see or mint: %s", some(unlabelled)))
+		findings = append(findings, fail("restore the label "+accountsecret.Label+"=true (requires the break-glass group)", "account Secrets without their label, which nobody can see or mint: %s", some(unlabelled)))
 	}
 	if len(orphans) > 0 {
-		findings = append(findings, warn("see whether their application is to come back; else delete them (it takes the break-glass group)", "account Secrets without an application: %s", some(orphans)))
+		findings = append(findings, warn("delete them unless their application will be restored (requires the break-glass group)", "account Secrets without an application: %s", some(orphans)))
 	}
 	if len(waiting) > 0 {
-		findings = append(findings, good("%d accounts are older than mintlog's work on their kind, and keep the password that they have until their first mint or a migration: %s", len(waiting), some(waiting)))
+		findings = append(findings, good("%d accounts predate mintlog and keep their existing password until their first mint or a migration: %s", len(waiting), some(waiting)))
 	}
-	return append(findings, good("the projector reaches %d account Secrets", len(granted)-len(waiting)))
+	return append(findings, good("the projector can access %d account Secrets", len(granted)-len(waiting)))
 }
 
 // granted are the Secrets that somebody may reach by grants, which name each.

@@ -17,7 +17,7 @@ const kindsRecord = "mintlog-kinds"
 // lookAtPods wants all to be ready, and of one version.
 func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 	if len(c.pods) == 0 {
-		return []Finding{good("mintlog has no pods in the namespace %s: its parts run elsewhere", d.Identities.Namespace)}
+		return []Finding{good("mintlog has no pods in the namespace %s: its components run elsewhere", d.Identities.Namespace)}
 	}
 	var findings []Finding
 	versions := map[string]bool{}
@@ -31,7 +31,7 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 		findings = append(findings, fail(fmt.Sprintf("kubectl --namespace %s describe pod %s", p.Namespace, p.Name), "the pod %s is not ready (%s)", p.Name, p.Status.Phase))
 	}
 	if len(versions) > 1 {
-		findings = append(findings, warn("bring all parts to one version: apply the chart again, or see what holds the rollout up", "pods of several versions run: %s", some(slices.Collect(maps.Keys(versions)))))
+		findings = append(findings, warn("apply the chart again, or check what blocks the rollout", "pods of several versions run: %s", some(slices.Collect(maps.Keys(versions)))))
 	}
 	if len(findings) == 0 {
 		findings = append(findings, good("%d pods are ready", len(c.pods)))
@@ -60,21 +60,21 @@ func (d *Doctor) lookAtDefinitions(_ context.Context, c *cluster) []Finding {
 	for _, is := range c.definitions {
 		switch {
 		case is.Err != nil:
-			findings = append(findings, fail("correct the block; mintlog definitions check FILE tells beforehand", "the kind %s is not served, by the definition %s: %s", is.Kind, is.Name, is.Err))
+			findings = append(findings, fail("fix spec.credentials; mintlog definitions check FILE validates it", "the kind %s is not served, by the definition %s: %s", is.Kind, is.Name, is.Err))
 		case served[is.Kind]:
 			kinds = append(kinds, is.Kind)
 			if c.kinds[is.Kind] == "" {
 				unnoted = append(unnoted, is.Kind)
 			}
 		case is.HasBlock:
-			findings = append(findings, fail("leave one of them", "the kind %s is not served: several definitions are of it: %s", is.Kind, some(names[is.Kind])))
+			findings = append(findings, fail("delete all but one", "the kind %s is not served: it has several definitions: %s", is.Kind, some(names[is.Kind])))
 		}
 	}
 	if len(unnoted) > 0 {
-		findings = append(findings, fail("see that the accounts role runs, and its log", "the accounts role has not seen the kinds %s: their applications get no accounts", some(unnoted)))
+		findings = append(findings, fail("check the accounts controller's pod and log", "the accounts controller has not seen the kinds %s: their applications get no accounts", some(unnoted)))
 	}
 	if len(kinds) == 0 {
-		return append(findings, warn("add a block spec.credentials to an ApplicationDefinition (docs/kinds.md)", "no kind is served"))
+		return append(findings, warn("enable one of the chart's definitions, or add spec.credentials to an ApplicationDefinition (docs/kinds.md)", "no kind is served"))
 	}
 	return append(findings, good("%d kinds are served: %s", len(kinds), some(kinds)))
 }
@@ -120,14 +120,14 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 		}
 	}
 	if len(both) > 0 {
-		findings = append(findings, fail("let one of them serve a namespace: mintlog unenroll it, or take the CredentialTemplates out of the charts of its applications",
-			"Cozystack makes account Secrets itself in namespaces where mintlog does: %s. It is refused there, and its upgrade stops", some(both)))
+		findings = append(findings, fail("run mintlog unenroll for these namespaces, or remove the CredentialTemplates from their charts",
+			"both Cozystack and mintlog manage account Secrets in: %s. The admission policies deny Cozystack's writes there, so its upgrade stops", some(both)))
 	}
 	if len(never) > 0 {
-		findings = append(findings, warn("mintlog enroll NAMESPACE, where accounts are wanted", "applications of served kinds in namespaces that are not enrolled: %s", some(never)))
+		findings = append(findings, warn("mintlog enroll NAMESPACE, if they need accounts", "applications of served kinds in namespaces that are not enrolled: %s", some(never)))
 	}
 	if len(idle) > 0 {
-		findings = append(findings, warn("mintlog unenroll NAMESPACE, unless applications are to come: the mint server may read every Secret there", "enrolled without an application of a served kind: %s", some(idle)))
+		findings = append(findings, warn("mintlog unenroll NAMESPACE, unless you plan to add applications: the mint server can read every Secret there", "enrolled without an application of a served kind: %s", some(idle)))
 	}
 	if len(whole) == 0 {
 		return append(findings, warn("mintlog enroll NAMESPACE", "no namespace is enrolled"))
@@ -139,11 +139,11 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 func judgeEnrolment(e enrolment.Enrolment) []Finding {
 	var findings []Finding
 	if len(e.Others) > 0 {
-		findings = append(findings, warn("take the RoleBinding away, unless it is another installation's: its subject may read every Secret there", "in %s also %s hold a role of mintlog's", e.Namespace, some(e.Others)))
+		findings = append(findings, warn("delete the RoleBinding unless another installation owns it: its subject can read every Secret there", "in %s, other subjects are bound to mintlog's roles: %s", e.Namespace, some(e.Others)))
 	}
 	if e.Accounts != e.Mint {
-		missing := map[bool]string{true: "the mint server", false: "the accounts role"}[e.Accounts]
-		findings = append(findings, fail("mintlog enroll "+e.Namespace, "%s is enrolled by half: %s may not work there", e.Namespace, missing))
+		missing := map[bool]string{true: "the mint server", false: "the accounts controller"}[e.Accounts]
+		findings = append(findings, fail("mintlog enroll "+e.Namespace, "%s is partially enrolled: %s has no permissions there", e.Namespace, missing))
 	}
 	return findings
 }

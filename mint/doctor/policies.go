@@ -41,8 +41,8 @@ func (d *Doctor) lookAtPolicies(ctx context.Context, c *cluster) []Finding {
 	check, err := d.asAccounts(ctx)
 	var findings []Finding
 	if err != nil {
-		findings = append(findings, warn("look with an identity that may impersonate the ServiceAccounts of "+d.Identities.Namespace,
-			"whether the policies deny what they must was not tried: %s", words(err)))
+		findings = append(findings, warn("run doctor as a user who can impersonate the ServiceAccounts of "+d.Identities.Namespace,
+			"policy enforcement was not tested: %s", words(err)))
 	}
 	for _, name := range policyprobe.All() {
 		finding := c.judgePolicy(name)
@@ -54,29 +54,29 @@ func (d *Doctor) lookAtPolicies(ctx context.Context, c *cluster) []Finding {
 	return findings
 }
 
-const installPolicies = "apply mintlog's chart again, which brings the policy and its binding"
+const installPolicies = "apply mintlog's chart again, which includes the policy and its binding"
 
 func (c *cluster) judgePolicy(name string) Finding {
 	policy := c.policies[name]
 	switch {
 	case policy == nil:
-		return fail(installPolicies, "there is no ValidatingAdmissionPolicy %s: RBAC alone does not keep tenants from forging what it guards", name)
+		return fail(installPolicies, "there is no ValidatingAdmissionPolicy %s: RBAC alone does not prevent forged writes", name)
 	case !c.bound[name]:
 		return fail(installPolicies, "%s is not bound: there is no ValidatingAdmissionPolicyBinding for it that denies", name)
 	case policy.Status.TypeChecking != nil && len(policy.Status.TypeChecking.ExpressionWarnings) > 0:
-		return fail(installPolicies+"; it may be of another version than this Kubernetes takes", "%s does not compile at %s: a policy that does not compile leaves everything open", name, policy.Status.TypeChecking.ExpressionWarnings[0].FieldRef)
+		return fail(installPolicies+"; it may not support this Kubernetes version", "%s does not compile at %s: a policy that does not compile enforces nothing", name, policy.Status.TypeChecking.ExpressionWarnings[0].FieldRef)
 	}
-	return good("%s is there and bound", name)
+	return good("%s exists and is bound", name)
 }
 
 func judgeTry(name string, err error) Finding {
 	switch {
 	case errors.Is(err, policyprobe.ErrOpen):
-		return fail("see that the policy is made for this namespace and these ServiceAccounts; then "+installPolicies, "%s is not in force: %s", name, err)
+		return fail("check that the policy was rendered for this namespace and these ServiceAccounts; then "+installPolicies, "%s is not in force: %s", name, err)
 	case err != nil:
-		return warn("look again", "whether %s denies what it must could not be tried: %s", name, words(err))
+		return warn("run doctor again", "enforcement of %s could not be tested: %s", name, words(err))
 	}
-	return good("%s is bound and denied what it must", name)
+	return good("%s is bound and denied the test write", name)
 }
 
 // asAccounts tries policies as the accounts role. The own group of whoever looks may break the glass.
@@ -90,7 +90,7 @@ func (d *Doctor) asAccounts(ctx context.Context) (*policyprobe.Check, error) {
 		return nil, err
 	}
 	if !review.Status.Allowed {
-		return nil, fmt.Errorf("the right to impersonate serviceaccounts in the namespace %s is missing", d.Identities.Namespace)
+		return nil, fmt.Errorf("missing permission to impersonate serviceaccounts in namespace %s", d.Identities.Namespace)
 	}
 	config := rest.CopyConfig(d.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: fmt.Sprintf("system:serviceaccount:%s:%s", d.Identities.Namespace, d.Identities.Accounts)}

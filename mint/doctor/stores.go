@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
@@ -29,11 +30,12 @@ type streamFacts struct {
 	before, after []stream.ConsumerState
 	apart         time.Duration // the looks
 	gaps          []gap.Gap
+	limitation    string // of an old NATS server
 }
 
 func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
 	if d.Stream == nil {
-		return []Finding{good("not looked at: --nats was not given (the stream of mintlog all is embedded and listens nowhere)")}
+		return []Finding{good("not checked: --nats was not given (the stream of mintlog all is embedded and has no listener)")}
 	}
 	var f streamFacts
 	var err error
@@ -45,6 +47,7 @@ func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
 		f.streams, f.after, err = d.Stream.Inspect(ctx)
 		f.apart = time.Since(began)
 		if err == nil && (f.apart >= patience || !slices.ContainsFunc(f.after, f.stands)) {
+			f.limitation = d.Stream.ServerLimitation()
 			return judgeStream(f)
 		}
 		select {
@@ -52,7 +55,7 @@ func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
 		case <-time.After(glance):
 		}
 	}
-	return []Finding{fail("see that NATS runs with JetStream, that --nats leads there from this machine, and that --nats-credentials may look at the streams", "the stream cannot be looked at: %s", words(err))}
+	return []Finding{fail("check that NATS runs with JetStream, that --nats is reachable from this machine, and that --nats-credentials allows inspecting the streams", "cannot inspect the stream: %s", words(err))}
 }
 
 // stands reports whether something waited for a consumer at the first look, and it has handled nothing until the last.
@@ -74,7 +77,7 @@ func waiting(c stream.ConsumerState) uint64 {
 }
 
 func judgeStream(f streamFacts) []Finding {
-	const parts = "see that mintlog streams runs, or mintlog all: they make what is missing"
+	const parts = "check that mintlog streams or mintlog all runs: they create streams and consumers"
 	var findings []Finding
 	var bytes uint64
 	for _, s := range f.streams {
@@ -83,10 +86,10 @@ func judgeStream(f streamFacts) []Finding {
 			findings = append(findings, fail(parts, "%s is missing", s.Name))
 		}
 		if full := float64(s.Bytes) / float64(s.MaxBytes); s.MaxBytes > 0 && !s.Discards && full >= nearlyFull {
-			findings = append(findings, fail("see that projector and archiver read it; raise --stream-max-bytes or --evidence-max-bytes", "%s is %.0f %% full: it takes no more when it is full", s.Name, 100*full))
+			findings = append(findings, fail("check that projector and archiver read it; raise --stream-max-bytes or --evidence-max-bytes", "%s is %.0f %% full: it rejects new messages when full", s.Name, 100*full))
 		}
 		if s.Offline > 0 || s.Current > 0 && s.Current < s.Replicas {
-			findings = append(findings, warn("see that every server of the NATS cluster runs", "%s has %d of %d replicas in step", s.Name, s.Current, s.Replicas))
+			findings = append(findings, warn("check that every server of the NATS cluster runs", "%s has %d of %d replicas in sync", s.Name, s.Current, s.Replicas))
 		}
 	}
 	for i, c := range f.after {
@@ -96,10 +99,13 @@ func judgeStream(f streamFacts) []Finding {
 			findings = append(findings, fail(parts, "the consumer %s is missing: events are kept for existing consumers only", c.Name))
 		case !f.stands(c):
 		case c.Pending > 0 && c.Unsettled == 0 && c.Readers == 0 && c.Delivered == f.before[i].Delivered:
-			findings = append(findings, fail("see that the "+part+" runs", "%d events wait for the %s (%s) and nobody reads them", waiting(c), part, c.Name))
+			findings = append(findings, fail("check that the "+part+" runs", "%d events wait for the %s (%s) and nobody reads them", waiting(c), part, c.Name))
 		default:
-			findings = append(findings, warn("see the log of the "+part+": what it writes to may be down", "%d events wait for the %s (%s), and it handled none for %s", waiting(c), part, c.Name, f.apart.Round(time.Second)))
+			findings = append(findings, warn("see the log of the "+part+": its destination may be down", "%d events wait for the %s (%s), and it handled none for %s", waiting(c), part, c.Name, f.apart.Round(time.Second)))
 		}
+	}
+	if f.limitation != "" {
+		findings = append(findings, warn("upgrade NATS (deploy/nats/README.md)", "%s", f.limitation))
 	}
 	findings = append(findings, judgeGaps(f.gaps)...)
 	if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Verdict != OK }) {
@@ -127,15 +133,15 @@ func judgeGaps(list []gap.Gap) []Finding {
 }
 
 // settled is the age from which an operation's event should be in the archive, and its name in the history.
-const settled = 2 * time.Minute
+const settled = attribution.DefaultDeadline
 
 func (d *Doctor) lookAtArchive(ctx context.Context, _ *cluster) []Finding {
 	if d.Archive == nil {
-		return []Finding{warn("give --victorialogs", "not looked at: --victorialogs was not given")}
+		return []Finding{warn("pass --victorialogs", "not checked: --victorialogs was not given")}
 	}
 	keeps, err := d.Archive.Retention(ctx)
 	if err != nil {
-		return []Finding{fail("see that VictoriaLogs runs, and that --victorialogs leads there from this machine", "the archive cannot be asked: %s", words(err))}
+		return []Finding{fail("check that VictoriaLogs runs, and that --victorialogs is reachable from this machine", "cannot query the archive: %s", words(err))}
 	}
 	return []Finding{judgeRetention(keeps, d.Retention)}
 }
@@ -144,11 +150,11 @@ func judgeRetention(keeps, wanted time.Duration) Finding {
 	days := func(t time.Duration) string { return fmt.Sprintf("%.4g days", t.Hours()/24) }
 	switch {
 	case keeps == 0:
-		return warn("see that VictoriaLogs' -retentionPeriod is at least "+days(wanted), "the archive answers; it does not say for how long it keeps events")
+		return warn("check that VictoriaLogs' -retentionPeriod is at least "+days(wanted), "the archive responds but does not report its retention, as is normal for a VictoriaLogs cluster")
 	case keeps < wanted:
-		return fail("raise VictoriaLogs' -retentionPeriod, or lower the mint server's --retention", "the archive keeps events for %s, and the mint server counts on %s: older operations are taken for Unattributed when histories are rebuilt", days(keeps), days(wanted))
+		return fail("raise VictoriaLogs' -retentionPeriod, or lower the mint server's --retention", "the archive keeps events for %s, but the mint server expects %s: older operations become Unattributed when histories are rebuilt", days(keeps), days(wanted))
 	}
-	return good("the archive answers, and keeps events for %s of the %s that the mint server counts on", days(keeps), days(wanted))
+	return good("the archive responds and keeps events for %s; the mint server expects %s", days(keeps), days(wanted))
 }
 
 // lookAtHistories looks whether the newest operation of each account bears a name, once its event has had the time to come.
@@ -159,7 +165,7 @@ func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 	for i := range c.secrets {
 		s := &c.secrets[i]
 		switch {
-		case !s.labelled || s.leaving || s.newest.ID == "" || s.newest.Operation.ByPlatform() || d.now().Sub(s.newest.At) < settled:
+		case !s.labelled || s.leaving || s.newest.ID == "" || s.newest.Operation.ByPlatform() || d.now().Sub(s.newest.At) < max(settled, d.AttributionDeadline):
 			continue
 		case s.named:
 			named++
@@ -170,14 +176,14 @@ func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 		unnamed = append(unnamed, s.Namespace+"/"+s.credential())
 	}
 	if len(unnamed) == 0 {
-		return []Finding{good("the newest operation of each of %d accounts that were minted bears a name", named)}
+		return []Finding{good("the newest operation of each of %d accounts is attributed", named)}
 	}
 	if newest != nil && d.archived(ctx, newest) {
-		return []Finding{fail("see that the projector runs, and its log and mintlog_projector_failures_total",
-			"the newest operation, on %s/%s, bears no name, and the archive has its audit event: the projector does not write histories", newest.Namespace, newest.credential())}
+		return []Finding{fail("check the projector's pod, its log and mintlog_projector_failures_total",
+			"the newest operation, on %s/%s, is unattributed although the archive has its audit event: the projector does not write histories", newest.Namespace, newest.credential())}
 	}
-	return []Finding{warn("kubectl credentials history tells of each; if the checks events, stream and grants are well, go by docs/alerts.md, MintlogUnattributedOperation",
-		"%d accounts whose newest operation bears no name: %s", len(unnamed), some(unnamed))}
+	return []Finding{warn("run kubectl credentials history for each; if the events, stream and grants checks pass, follow docs/alerts.md, MintlogUnattributedOperation",
+		"%d accounts whose newest operation is unattributed: %s", len(unnamed), some(unnamed))}
 }
 
 // archived reports whether the archive has the event of an account's newest operation.

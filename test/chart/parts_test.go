@@ -106,7 +106,7 @@ func TestThePartsDoTheMainJobWithTheArgumentsIdentitiesAndKeysThatTheChartGivesT
 	})
 	wait.True(t, func() bool { // it may miss what else a cluster has
 		out, _ := run(t, "mintlog", "doctor", "--kubeconfig", cluster.Kubeconfig(sandbox.ClusterAdmin, 0), "--wait=1s", "--nats", url, "--nats-nkey-file", nats.Seed("DOCTOR"))
-		return strings.Contains(out, "\nstream ") && !strings.Contains(out, "the stream cannot be looked at")
+		return strings.Contains(out, "\nstream ") && !strings.Contains(out, "cannot inspect the stream")
 	}, "the doctor looks at the stream")
 }
 

@@ -323,8 +323,8 @@ func TestADoctorNamesWhatIsBrokenAndNothingElse(t *testing.T) {
 		})
 	}
 	finds(sandbox.ClusterAdmin, nil, "events", doctor.OK, "arrived in the archive")
-	finds(sandbox.Ivan, nil, "policies", doctor.Warn, "the right to list validatingadmissionpolicybindings")
+	finds(sandbox.Ivan, nil, "policies", doctor.Warn, "missing permission to list validatingadmissionpolicybindings")
 	require.NoError(t, h.Process("ingest").Stop())
-	finds(sandbox.ClusterAdmin, []string{"events"}, "events", doctor.Fail, "see that ingest runs")
+	finds(sandbox.ClusterAdmin, []string{"events"}, "events", doctor.Fail, "check that ingest runs")
 	require.NoError(t, h.Process("ingest").Restart(t.Context()))
 }

@@ -1,0 +1,96 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+var chartObjects = metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=mintlog"}
+
+// A workload is one of the chart's Deployments, StatefulSets or DaemonSets.
+type workload struct {
+	kind, name     string
+	desired, ready int32
+	rejection      string // the latest reason why its controller could not create a pod
+}
+
+func (d *Doctor) readWorkloads(ctx context.Context, c *cluster) error {
+	apps, namespace := d.client.AppsV1(), d.Identities.Namespace
+	deployments, err := apps.Deployments(namespace).List(ctx, chartObjects)
+	if err != nil {
+		return err
+	}
+	statefulSets, err := apps.StatefulSets(namespace).List(ctx, chartObjects)
+	if err != nil {
+		return err
+	}
+	daemonSets, err := apps.DaemonSets(namespace).List(ctx, chartObjects)
+	if err != nil {
+		return err
+	}
+	var failures []corev1.Event // without permission to list Events, the missing pods are still reported
+	if events, err := d.client.CoreV1().Events(namespace).List(ctx, metav1.ListOptions{FieldSelector: "reason=FailedCreate"}); err == nil {
+		failures = events.Items
+	}
+	add := func(kind, name string, desired, ready int32) {
+		c.workloads = append(c.workloads, workload{kind, name, desired, ready, latestRejection(failures, kind, name)})
+	}
+	for _, w := range deployments.Items {
+		add("Deployment", w.Name, *w.Spec.Replicas, w.Status.ReadyReplicas)
+	}
+	for _, w := range statefulSets.Items {
+		add("StatefulSet", w.Name, *w.Spec.Replicas, w.Status.ReadyReplicas)
+	}
+	for _, w := range daemonSets.Items {
+		add("DaemonSet", w.Name, max(1, w.Status.DesiredNumberScheduled), w.Status.NumberReady) // one that matches no node reads no log
+	}
+	return nil
+}
+
+func latestRejection(failures []corev1.Event, kind, name string) string {
+	slices.SortFunc(failures, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
+	for _, e := range failures {
+		object := e.InvolvedObject
+		if object.Kind == kind && object.Name == name || kind == "Deployment" && object.Kind == "ReplicaSet" && strings.HasPrefix(object.Name, name+"-") {
+			return e.Message
+		}
+	}
+	return ""
+}
+
+// judgeWorkloads reports workloads that have fewer ready pods than desired. A pod that admission rejected appears in no list.
+func (d *Doctor) judgeWorkloads(c *cluster) []Finding {
+	var findings []Finding
+	for _, w := range c.workloads {
+		if w.ready >= w.desired {
+			continue
+		}
+		finding := fail(fmt.Sprintf("kubectl --namespace %s describe %s %s", d.Identities.Namespace, strings.ToLower(w.kind), w.name),
+			"%s %s has %d of %d pods ready", w.kind, w.name, w.ready, w.desired)
+		if w.rejection != "" {
+			finding.Seen += "; last rejection: " + w.rejection
+		}
+		if strings.Contains(w.rejection, "violates PodSecurity") {
+			finding.Mend = fmt.Sprintf("kubectl label namespace %s pod-security.kubernetes.io/enforce=privileged --overwrite", d.Identities.Namespace)
+		}
+		findings = append(findings, finding)
+	}
+	return findings
+}
+
+// checkPods still checks the pods of a caller who is not allowed to list workloads.
+func (d *Doctor) checkPods(ctx context.Context, c *cluster) []Finding {
+	if err := c.the(listWorkloads); err != nil {
+		return append(d.lookAtPods(ctx, c), unseen(err, listWorkloads))
+	}
+	findings := d.judgeWorkloads(c)
+	if len(findings) > 0 && len(c.pods) == 0 {
+		return findings
+	}
+	return append(findings, d.lookAtPods(ctx, c)...)
+}
