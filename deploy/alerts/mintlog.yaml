@@ -1,5 +1,5 @@
-# Rules for Prometheus, or for vmalert. Each alert has a section of its name in docs/alerts.md, which says what to do.
-# Where a rule has "by (cluster, …)" the label cluster may be missing: it is there where one store has several clusters.
+# Alerting rules for Prometheus or vmalert. docs/alerts.md has a runbook for each alert.
+# The cluster label is optional: it separates clusters that share a metrics store.
 groups:
   - name: mintlog-findings
     rules:
@@ -7,29 +7,29 @@ groups:
         expr: max by (cluster, type) (mintlog_findings{type="Unattributed"}) > 0
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: 'Passwords changed without a request in the audit log: {{ $value }}'
-          description: Find the tenant with kubectl credentials list -A. Either the change did not pass kube-apiserver, or the log lost the request.
+          summary: 'Password changes without a matching audit event: {{ $value }}'
+          description: The change bypassed kube-apiserver, or its audit event was lost. Find the credential with kubectl credentials list -A.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogunattributedoperation
       - alert: MintlogPasswordOutOfBand
         expr: max by (cluster, type) (mintlog_findings{type="OutOfBand"}) > 0
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: 'Stored passwords that mintlog did not write: {{ $value }}'
-          description: Find the tenant with kubectl credentials list -A. It names who wrote the password, under BY.
+          summary: 'Passwords written directly, bypassing mintlog: {{ $value }}'
+          description: Find the credential with kubectl credentials list -A. The BY column names the writer.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpasswordoutofband
       - alert: MintlogFinding
         expr: max by (cluster, type) (mintlog_findings{type=~"Mismatch|Conflict|Skewed|Uncommitted|Restored|BrokenLedger"}) > 0
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: 'Warnings {{ $labels.type }}: {{ $value }}'
-          description: The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.
+          summary: 'Findings of type {{ $labels.type }}: {{ $value }}'
+          description: The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding
       - alert: MintlogPolicyNotInForce
         expr: min by (cluster, part, policy) (mintlog_admission_policy_in_force) == 0
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: The admission policy {{ $labels.policy }} is not in force
-          description: What the policy must deny to the part {{ $labels.part }} was let through. Others may change passwords and their records as well.
+          summary: Admission policy {{ $labels.policy }} is not enforced
+          description: A test write by the {{ $labels.part }} component was admitted although the policy must deny it. Others may be able to modify passwords and ledgers.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpolicynotinforce
       - alert: MintlogPasswordOld
         # The age in seconds: 365 days. An account whose first password nobody has asked for is not meant.
@@ -44,7 +44,7 @@ groups:
         labels: {severity: critical, service: mintlog}
         annotations:
           summary: 'Revoked passwords that still log in: {{ $value }}'
-          description: The HelmRelease that brings the change to the application is suspended or cannot be upgraded, or Flux does not run.
+          description: The revocation has not reached the database. The HelmRelease is suspended or failing, or Flux is not running.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogrevokedpasswordworks
   - name: mintlog-api
     rules:
@@ -54,33 +54,33 @@ groups:
         for: 3m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: kube-apiserver does not reach {{ $labels.name }}
-          description: Nobody can list or mint credentials, and until it is reached again no namespace of the cluster can be deleted.
+          summary: kube-apiserver cannot reach {{ $labels.name }}
+          description: Credentials cannot be listed or minted, and namespace deletion hangs cluster-wide.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogapiunavailable
       - alert: MintlogOperationsFail
         expr: sum by (cluster, operation, code) (increase(mintlog_operations_total{code=~"5.."}[10m])) > 2
         labels: {severity: critical, service: mintlog}
         annotations:
           summary: '{{ $labels.operation }} fails with {{ $labels.code }}'
-          description: About {{ $value | humanize }} requests in ten minutes were answered so. Who asked got no password.
+          description: About {{ $value | humanize }} requests failed with this status in ten minutes. The callers received no password.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogoperationsfail
       - alert: MintlogAccountsStuck
         expr: >-
           max by (cluster) (mintlog_accounts_leader) == 0
-          or sum by (cluster) (increase(mintlog_accounts_reconciles_total{result="error"}[30m])) > 0
+          or max by (cluster) (mintlog_accounts_failing) > 0
         for: 15m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: Accounts of applications are not made, or not all
-          description: No replica of the accounts role holds the lease, or what it does fails again and again. What runs goes on; new applications and new accounts wait.
+          summary: The accounts controller is not making progress
+          description: No replica holds the Lease, or a reconciliation keeps failing. Existing accounts keep working, but new ones are not created.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogaccountsstuck
       - alert: MintlogKMSSecretsOld
         expr: sum by (cluster, reason) (mintlog_kms_overdue_secrets) > 0
         for: 1m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: 'Secrets that do not follow the KMS ({{ $labels.reason }}): {{ $value }}'
-          description: They were last in step with the KMS more than three of their intervals ago. They keep the values that they have.
+          summary: 'KMSSecrets out of sync ({{ $labels.reason }}): {{ $value }}'
+          description: They have not synced for more than three intervals. Their Secrets keep the last synced values.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogkmssecretsold
   - name: mintlog-pipeline
     rules:
@@ -93,63 +93,64 @@ groups:
         labels: {severity: critical, service: mintlog}
         annotations:
           summary: kube-apiserver {{ $labels.instance }} cannot write its audit log
-          description: Events of mints and revokes may be among those that are lost. In the mode blocking-strict requests are refused instead.
+          description: Mint and revoke events may be lost. In blocking-strict mode, requests are rejected instead.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogfails
       - alert: MintlogLogGap
         expr: max by (cluster) (mintlog_gaps_open) > 0
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: 'Parts of the audit log known to be missing: {{ $value }}'
-          description: Operations that lie in them may stay without a name until a replay closes them.
+          summary: 'Open gaps in the audit log: {{ $value }}'
+          description: Operations in a gap may stay unattributed until a replay closes it.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogloggap
       - alert: MintlogAttributionLag
         expr: histogram_quantile(0.99, sum by (cluster, le) (rate(mintlog_projector_lag_seconds_bucket[10m]))) > 60
         for: 5m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: Names reach histories after {{ $value | humanizeDuration }}
-          description: One operation in a hundred waits longer than this for who asked for it. After two minutes it is shown as Unattributed.
+          summary: Attribution takes {{ $value | humanizeDuration }} at the 99th percentile
+          description: Operations are shown as Unattributed once the attribution deadline has passed.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogattributionlag
       - alert: MintlogProjectorBehind
         expr: max by (cluster, consumer) (mintlog_stream_lag_seconds{consumer=~"projector-.*"}) > 120
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: An event has waited {{ $value | humanizeDuration }} to reach its history
-          description: The consumer {{ $labels.consumer }} acknowledges nothing, or not everything. New operations become Unattributed.
+          summary: An event has waited {{ $value | humanizeDuration }} for the projector
+          description: The {{ $labels.consumer }} consumer is not acknowledging events. New operations become Unattributed.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogprojectorbehind
       - alert: MintlogIngestLag
         expr: mintlog_ingest_lag_bytes > 0 and time() - mintlog_ingest_position_timestamp_seconds > 300
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: The audit log {{ $labels.source }} on {{ $labels.instance }} is read late
-          description: '{{ $value | humanize1024 }}B of it are not read, and the last line that was is more than five minutes old. Once kube-apiserver rotates it away it is lost.'
+          summary: Ingest is behind on audit log {{ $labels.source }} on {{ $labels.instance }}
+          description: '{{ $value | humanize1024 }}B is unread, and the last line read is more than five minutes old. Unread events are lost when kube-apiserver deletes the rotated file.'
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogingestlag
       - alert: MintlogAuditLogMissing
         expr: max by (cluster, instance, source) (mintlog_ingest_missing) == 1
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: There is no audit log {{ $labels.source }} on {{ $labels.instance }}
-          description: Mints through its kube-apiserver are not attributed, or will not be after the next restart of ingest.
+          summary: Audit log {{ $labels.source }} does not exist on {{ $labels.instance }}
+          description: Operations through this kube-apiserver are not attributed, or will not be after ingest restarts.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogmissing
       - alert: MintlogWebhookSilent
         expr: time() - max by (cluster, source) (mintlog_ingest_webhook_last_batch_timestamp_seconds) > 600
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: kube-apiserver {{ $labels.source }} sends no audit events
-          description: Its last batch that could be taken came {{ $value | humanizeDuration }} ago. It drops batches after about four minutes.
+          summary: kube-apiserver {{ $labels.source }} is not sending audit events
+          description: Its last accepted batch arrived {{ $value | humanizeDuration }} ago. kube-apiserver drops a batch after about 90 seconds of retries.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogwebhooksilent
       - alert: MintlogEventsDropped
+        # Any client can cause too_deep with its request body, and the metadata of such an event is still read.
         expr: >-
           sum by (cluster, reason) (increase(mintlog_ingest_dropped_bytes_total[15m])) > 0
-          or sum by (cluster, reason) (increase(mintlog_ingest_webhook_set_aside_total[15m])) > 0
+          or sum by (cluster, reason) (increase(mintlog_ingest_webhook_set_aside_total{reason!="too_deep"}[15m])) > 0
           or sum by (cluster, reason) (increase(mintlog_ingest_fluentbit_unused_total[15m])) > 0
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: 'Parts of the audit log cannot be used: {{ $labels.reason }}'
-          description: They could have held an event of a mint or a revoke, which is then missing from histories and from VictoriaLogs.
+          summary: 'Ingest dropped unreadable audit records: {{ $labels.reason }}'
+          description: They may have contained a mint or a revoke, which is then missing from histories and from VictoriaLogs.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogeventsdropped
       - alert: MintlogArchiveDropped
         expr: >-
@@ -157,8 +158,8 @@ groups:
           or label_replace(sum by (cluster) (increase(mintlog_stream_discarded_total[15m])) > 0, "reason", "waited_too_long", "", "")
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: 'Events are missing in VictoriaLogs: {{ $labels.reason }}'
-          description: The histories have them. Whoever asks VictoriaLogs who changed what will not see them.
+          summary: 'Events are missing from VictoriaLogs: {{ $labels.reason }}'
+          description: Histories are not affected, but archive queries do not return these events.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivedropped
       - alert: MintlogArchiveBehind
         expr: max by (cluster, consumer) (mintlog_stream_lag_seconds{consumer=~"archiver-.*"}) > 900
@@ -166,15 +167,15 @@ groups:
         labels: {severity: warning, service: mintlog}
         annotations:
           summary: An event has waited {{ $value | humanizeDuration }} for VictoriaLogs
-          description: The consumer {{ $labels.consumer }} does not get it in. The stream keeps it until then, and fills up.
+          description: The {{ $labels.consumer }} consumer cannot archive it. The stream retains events until then and can fill up.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivebehind
       - alert: MintlogStreamNearlyFull
         expr: max by (cluster) (mintlog_stream_events_bytes) / max by (cluster) (mintlog_stream_events_max_bytes) > 0.8
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: The stream of events is {{ $value | humanizePercentage }} full
-          description: When it is full, ingest holds its position and webhooks are told to come again. A reader is stuck.
+          summary: The event stream is {{ $value | humanizePercentage }} full
+          description: A consumer is stuck. When the stream is full, file ingest pauses and webhook batches are rejected.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamnearlyfull
       - alert: MintlogStreamRecreated
         # The first of its kind makes the series, so that no increase shows it.
@@ -183,16 +184,16 @@ groups:
           or sum by (cluster, object) (mintlog_stream_recreated_total unless mintlog_stream_recreated_total offset 1h) > 0
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: 'Part of the stream was lost: {{ $labels.object }}'
-          description: It was made anew, or its server has lost what it had acknowledged. Events that it held may be in no history, and not in VictoriaLogs.
+          summary: 'Stream data was lost: {{ $labels.object }}'
+          description: The object was recreated, or NATS lost acknowledged messages. Its events may be missing from histories and from VictoriaLogs.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamrecreated
       - alert: MintlogEvidenceNearlyFull
         expr: max by (cluster) (mintlog_stream_evidence_bytes) / max by (cluster) (mintlog_stream_evidence_max_bytes) > 0.8
         for: 5m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: The room for events that prove names is {{ $value | humanizePercentage }} full
-          description: When it is full, histories keep their names, and are not checked against later events.
+          summary: The evidence bucket is {{ $value | humanizePercentage }} full
+          description: When it is full, histories keep their attribution but are no longer checked against later events.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogevidencenearlyfull
   - name: mintlog-parts
     rules:
@@ -201,28 +202,28 @@ groups:
         for: 1h
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: The certificate {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}
-          description: It should have been renewed by now. When it ends, kube-apiserver no longer reaches the part that shows it.
+          summary: Certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}
+          description: Renewal is overdue. After it expires, kube-apiserver cannot connect to the component.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogcertificateexpires
       - alert: MintlogTargetDown
         expr: up{job="mintlog-metrics"} == 0
         for: 5m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: '{{ $labels.instance }} serves no metrics'
-          description: The pod {{ $labels.pod }} is down, or cannot be reached. No other alert sees what happens in it.
+          summary: '{{ $labels.instance }} cannot be scraped'
+          description: Pod {{ $labels.pod }} is down or unreachable. Alerts that depend on its metrics cannot fire.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogtargetdown
       - alert: MintlogPartMissing
         expr: >-
           label_replace(absent(mintlog_findings), "part", "mint", "", "")
           or label_replace(absent(mintlog_accounts_reconcile_duration_seconds_count), "part", "accounts", "", "")
           or label_replace(absent(mintlog_projector_folds_total), "part", "projector", "", "")
-          or label_replace(absent(mintlog_archive_inserted_total), "part", "archiver", "", "")
+          or label_replace(absent(mintlog_archive_inserted_total) and absent(mintlog_archive_disabled), "part", "archiver", "", "")
           or label_replace(absent(mintlog_ingest_read_bytes_total) and absent(mintlog_ingest_webhook_batches_total) and absent(mintlog_ingest_fluentbit_chunks_total), "part", "ingest", "", "")
           or label_replace(absent(mintlog_stream_events_max_bytes != 0), "part", "streams", "", "")
         for: 15m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: There are no metrics of the part {{ $labels.part }}
-          description: It does not run, or is not scraped. Alerts about what it does cannot ring.
+          summary: No metrics from the {{ $labels.part }} component
+          description: It is not running or not scraped. Alerts that depend on its metrics cannot fire.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing

@@ -14,7 +14,7 @@ tests:
         exp_alerts:
           - exp_labels: {name: 'v1alpha1.credentials.cozystack.io', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'kube-apiserver does not reach v1alpha1.credentials.cozystack.io'
-              description: 'Nobody can list or mint credentials, and until it is reached again no namespace of the cluster can be deleted.'
+              summary: 'kube-apiserver cannot reach v1alpha1.credentials.cozystack.io'
+              description: 'Credentials cannot be listed or minted, and namespace deletion hangs cluster-wide.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogapiunavailable'
       - {eval_time: 30m, alertname: MintlogAPIUnavailable, exp_alerts: []}

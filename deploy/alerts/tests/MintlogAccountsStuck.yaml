@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Accounts of applications are not made, or not all'
-              description: 'No replica of the accounts role holds the lease, or what it does fails again and again. What runs goes on; new applications and new accounts wait.'
+              summary: 'The accounts controller is not making progress'
+              description: 'No replica holds the Lease, or a reconciliation keeps failing. Existing accounts keep working, but new ones are not created.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogaccountsstuck'
   - name: the other takes over
     interval: 1m
@@ -24,11 +24,18 @@ tests:
       - {series: 'mintlog_accounts_leader{pod="b"}', values: '0x8 1x40'}
     alert_rule_test:
       - {eval_time: 30m, alertname: MintlogAccountsStuck, exp_alerts: []}
+  - name: one transient error
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_accounts_reconciles_total{result="error"}', values: '0 1x59'}
+      - {series: 'mintlog_accounts_failing', values: '0 1 0x58'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MintlogAccountsStuck, exp_alerts: []}
   - name: every write is refused
     interval: 1m
     input_series:
       - {series: 'mintlog_accounts_leader{pod="a"}', values: '1x60'}
-      - {series: 'mintlog_accounts_reconciles_total{result="error"}', values: '0+1x60'}
+      - {series: 'mintlog_accounts_failing', values: '0 1x59'}
     alert_rule_test:
       - {eval_time: 10m, alertname: MintlogAccountsStuck, exp_alerts: []}
       - eval_time: 20m
@@ -36,6 +43,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Accounts of applications are not made, or not all'
-              description: 'No replica of the accounts role holds the lease, or what it does fails again and again. What runs goes on; new applications and new accounts wait.'
+              summary: 'The accounts controller is not making progress'
+              description: 'No replica holds the Lease, or a reconciliation keeps failing. Existing accounts keep working, but new ones are not created.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogaccountsstuck'

@@ -15,7 +15,7 @@ tests:
           - exp_labels: {consumer: 'archiver-events', severity: 'warning', service: 'mintlog'}
             exp_annotations:
               summary: 'An event has waited 21m 0s for VictoriaLogs'
-              description: 'The consumer archiver-events does not get it in. The stream keeps it until then, and fills up.'
+              description: 'The archiver-events consumer cannot archive it. The stream retains events until then and can fill up.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivebehind'
   - name: for some minutes
     interval: 1m

@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {reason: 'retention', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Events are missing in VictoriaLogs: retention'
-              description: 'The histories have them. Whoever asks VictoriaLogs who changed what will not see them.'
+              summary: 'Events are missing from VictoriaLogs: retention'
+              description: 'Histories are not affected, but archive queries do not return these events.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivedropped'
       - {eval_time: 25m, alertname: MintlogArchiveDropped, exp_alerts: []}
   - name: what the stream discarded while VictoriaLogs was away
@@ -30,6 +30,6 @@ tests:
         exp_alerts:
           - exp_labels: {reason: 'waited_too_long', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Events are missing in VictoriaLogs: waited_too_long'
-              description: 'The histories have them. Whoever asks VictoriaLogs who changed what will not see them.'
+              summary: 'Events are missing from VictoriaLogs: waited_too_long'
+              description: 'Histories are not affected, but archive queries do not return these events.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivedropped'

@@ -16,8 +16,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Names reach histories after 4m 35s'
-              description: 'One operation in a hundred waits longer than this for who asked for it. After two minutes it is shown as Unattributed.'
+              summary: 'Attribution takes 4m 35s at the 99th percentile'
+              description: 'Operations are shown as Unattributed once the attribution deadline has passed.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogattributionlag'
   - name: all take less than a second
     interval: 1m

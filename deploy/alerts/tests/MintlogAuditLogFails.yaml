@@ -15,7 +15,7 @@ tests:
           - exp_labels: {instance: '10.0.0.1:6443', severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'kube-apiserver 10.0.0.1:6443 cannot write its audit log'
-              description: 'Events of mints and revokes may be among those that are lost. In the mode blocking-strict requests are refused instead.'
+              description: 'Mint and revoke events may be lost. In blocking-strict mode, requests are rejected instead.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogfails'
       - {eval_time: 25m, alertname: MintlogAuditLogFails, exp_alerts: []}
   - name: one more
@@ -30,7 +30,7 @@ tests:
           - exp_labels: {instance: '10.0.0.1:6443', severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'kube-apiserver 10.0.0.1:6443 cannot write its audit log'
-              description: 'Events of mints and revokes may be among those that are lost. In the mode blocking-strict requests are refused instead.'
+              description: 'Mint and revoke events may be lost. In blocking-strict mode, requests are rejected instead.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogfails'
       - {eval_time: 50m, alertname: MintlogAuditLogFails, exp_alerts: []}
   - name: requests are refused
@@ -45,5 +45,5 @@ tests:
           - exp_labels: {instance: '10.0.0.1:6443', severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'kube-apiserver 10.0.0.1:6443 cannot write its audit log'
-              description: 'Events of mints and revokes may be among those that are lost. In the mode blocking-strict requests are refused instead.'
+              description: 'Mint and revoke events may be lost. In blocking-strict mode, requests are rejected instead.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogfails'

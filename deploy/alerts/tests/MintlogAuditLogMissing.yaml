@@ -14,6 +14,6 @@ tests:
         exp_alerts:
           - exp_labels: {source: 'audit.log', instance: 'a', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There is no audit log audit.log on a'
-              description: 'Mints through its kube-apiserver are not attributed, or will not be after the next restart of ingest.'
+              summary: 'Audit log audit.log does not exist on a'
+              description: 'Operations through this kube-apiserver are not attributed, or will not be after ingest restarts.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogmissing'

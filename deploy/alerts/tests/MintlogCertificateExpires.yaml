@@ -15,8 +15,8 @@ tests:
         exp_alerts:
           - exp_labels: {certificate: 'mint', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'The certificate mint ends in 12d 22h 0m 0s'
-              description: 'It should have been renewed by now. When it ends, kube-apiserver no longer reaches the part that shows it.'
+              summary: 'Certificate mint expires in 12d 22h 0m 0s'
+              description: 'Renewal is overdue. After it expires, kube-apiserver cannot connect to the component.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogcertificateexpires'
   - name: it is renewed
     interval: 1m

@@ -13,8 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {reason: 'malformed', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Parts of the audit log cannot be used: malformed'
-              description: 'They could have held an event of a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
+              summary: 'Ingest dropped unreadable audit records: malformed'
+              description: 'They may have contained a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogeventsdropped'
       - {eval_time: 25m, alertname: MintlogEventsDropped, exp_alerts: []}
   - name: an item that is set aside
@@ -27,8 +27,8 @@ tests:
         exp_alerts:
           - exp_labels: {reason: 'oversized', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Parts of the audit log cannot be used: oversized'
-              description: 'They could have held an event of a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
+              summary: 'Ingest dropped unreadable audit records: oversized'
+              description: 'They may have contained a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogeventsdropped'
   - name: a part of a chunk
     interval: 1m
@@ -40,6 +40,6 @@ tests:
         exp_alerts:
           - exp_labels: {reason: 'malformed', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Parts of the audit log cannot be used: malformed'
-              description: 'They could have held an event of a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
+              summary: 'Ingest dropped unreadable audit records: malformed'
+              description: 'They may have contained a mint or a revoke, which is then missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogeventsdropped'

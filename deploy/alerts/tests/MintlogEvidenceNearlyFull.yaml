@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'The room for events that prove names is 90% full'
-              description: 'When it is full, histories keep their names, and are not checked against later events.'
+              summary: 'The evidence bucket is 90% full'
+              description: 'When it is full, histories keep their attribution but are no longer checked against later events.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogevidencenearlyfull'
   - name: a reader catches up in time
     interval: 1m

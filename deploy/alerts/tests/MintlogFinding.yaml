@@ -21,31 +21,31 @@ tests:
         exp_alerts:
           - exp_labels: {type: 'Mismatch', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings Mismatch: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type Mismatch: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'
           - exp_labels: {type: 'Conflict', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings Conflict: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type Conflict: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'
           - exp_labels: {type: 'Skewed', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings Skewed: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type Skewed: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'
           - exp_labels: {type: 'Uncommitted', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings Uncommitted: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type Uncommitted: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'
           - exp_labels: {type: 'Restored', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings Restored: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type Restored: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'
           - exp_labels: {type: 'BrokenLedger', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Warnings BrokenLedger: 1'
-              description: 'The record of a password and the audit log disagree. Find the tenant with kubectl credentials list -A.'
+              summary: 'Findings of type BrokenLedger: 1'
+              description: 'The ledger of an account and the audit log disagree. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogfinding'

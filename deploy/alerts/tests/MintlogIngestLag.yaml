@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {source: 'audit.log', instance: 'n1', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'The audit log audit.log on n1 is read late'
-              description: '1MiB of it are not read, and the last line that was is more than five minutes old. Once kube-apiserver rotates it away it is lost.'
+              summary: 'Ingest is behind on audit log audit.log on n1'
+              description: '1MiB is unread, and the last line read is more than five minutes old. Unread events are lost when kube-apiserver deletes the rotated file.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogingestlag'
   - name: a log that is read as it is written
     interval: 1m

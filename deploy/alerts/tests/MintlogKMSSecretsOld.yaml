@@ -14,6 +14,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog', reason: 'Unreachable'}
             exp_annotations:
-              summary: 'Secrets that do not follow the KMS (Unreachable): 7'
-              description: 'They were last in step with the KMS more than three of their intervals ago. They keep the values that they have.'
+              summary: 'KMSSecrets out of sync (Unreachable): 7'
+              description: 'They have not synced for more than three intervals. Their Secrets keep the last synced values.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogkmssecretsold'

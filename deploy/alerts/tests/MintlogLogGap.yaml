@@ -14,7 +14,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'Parts of the audit log known to be missing: 1'
-              description: 'Operations that lie in them may stay without a name until a replay closes them.'
+              summary: 'Open gaps in the audit log: 1'
+              description: 'Operations in a gap may stay unattributed until a replay closes it.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogloggap'
       - {eval_time: 12m, alertname: MintlogLogGap, exp_alerts: []}

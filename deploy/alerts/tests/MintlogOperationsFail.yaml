@@ -15,7 +15,7 @@ tests:
           - exp_labels: {operation: 'Mint', code: '503', severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'Mint fails with 503'
-              description: 'About 4.444 requests in ten minutes were answered so. Who asked got no password.'
+              description: 'About 4.444 requests failed with this status in ten minutes. The callers received no password.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogoperationsfail'
       - {eval_time: 30m, alertname: MintlogOperationsFail, exp_alerts: []}
   - name: two replicas, each with a few
@@ -30,5 +30,5 @@ tests:
           - exp_labels: {operation: 'Revoke', code: '500', severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'Revoke fails with 500'
-              description: 'About 4 requests in ten minutes were answered so. Who asked got no password.'
+              description: 'About 4 requests failed with this status in ten minutes. The callers received no password.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogoperationsfail'

@@ -13,33 +13,33 @@ tests:
         exp_alerts:
           - exp_labels: {part: 'mint', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part mint'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the mint component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
           - exp_labels: {part: 'accounts', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part accounts'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the accounts component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
           - exp_labels: {part: 'projector', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part projector'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the projector component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
           - exp_labels: {part: 'archiver', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part archiver'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the archiver component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
           - exp_labels: {part: 'ingest', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part ingest'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the ingest component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
           - exp_labels: {part: 'streams', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part streams'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the streams component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
   - name: all do, and events come by files
     interval: 1m
@@ -89,6 +89,6 @@ tests:
         exp_alerts:
           - exp_labels: {part: 'streams', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'There are no metrics of the part streams'
-              description: 'It does not run, or is not scraped. Alerts about what it does cannot ring.'
+              summary: 'No metrics from the streams component'
+              description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'

@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {type: 'OutOfBand', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Stored passwords that mintlog did not write: 2'
-              description: 'Find the tenant with kubectl credentials list -A. It names who wrote the password, under BY.'
+              summary: 'Passwords written directly, bypassing mintlog: 2'
+              description: 'Find the credential with kubectl credentials list -A. The BY column names the writer.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpasswordoutofband'
   - name: what has gone, and what another alert is for, does not ring
     interval: 1m
@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: {type: 'OutOfBand', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Stored passwords that mintlog did not write: 1'
-              description: 'Find the tenant with kubectl credentials list -A. It names who wrote the password, under BY.'
+              summary: 'Passwords written directly, bypassing mintlog: 1'
+              description: 'Find the credential with kubectl credentials list -A. The BY column names the writer.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpasswordoutofband'
       - {eval_time: 6m, alertname: MintlogPasswordOutOfBand, exp_alerts: []}

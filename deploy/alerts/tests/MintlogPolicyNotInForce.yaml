@@ -14,6 +14,6 @@ tests:
         exp_alerts:
           - exp_labels: {part: 'mint', policy: 'account-secrets', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'The admission policy account-secrets is not in force'
-              description: 'What the policy must deny to the part mint was let through. Others may change passwords and their records as well.'
+              summary: 'Admission policy account-secrets is not enforced'
+              description: 'A test write by the mint component was admitted although the policy must deny it. Others may be able to modify passwords and ledgers.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpolicynotinforce'

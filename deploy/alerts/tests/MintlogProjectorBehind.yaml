@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {consumer: 'projector-events', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'An event has waited 8m 0s to reach its history'
-              description: 'The consumer projector-events acknowledges nothing, or not everything. New operations become Unattributed.'
+              summary: 'An event has waited 8m 0s for the projector'
+              description: 'The projector-events consumer is not acknowledging events. New operations become Unattributed.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogprojectorbehind'
   - name: what is being waited for
     interval: 1m

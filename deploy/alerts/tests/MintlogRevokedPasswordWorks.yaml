@@ -15,6 +15,6 @@ tests:
           - exp_labels: {severity: 'critical', service: 'mintlog'}
             exp_annotations:
               summary: 'Revoked passwords that still log in: 2'
-              description: 'The HelmRelease that brings the change to the application is suspended or cannot be upgraded, or Flux does not run.'
+              description: 'The revocation has not reached the database. The HelmRelease is suspended or failing, or Flux is not running.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogrevokedpasswordworks'
       - {eval_time: 12m, alertname: MintlogRevokedPasswordWorks, exp_alerts: []}

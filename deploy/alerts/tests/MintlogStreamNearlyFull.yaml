@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'The stream of events is 90% full'
-              description: 'When it is full, ingest holds its position and webhooks are told to come again. A reader is stuck.'
+              summary: 'The event stream is 90% full'
+              description: 'A consumer is stuck. When the stream is full, file ingest pauses and webhook batches are rejected.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamnearlyfull'
   - name: a reader catches up in time
     interval: 1m

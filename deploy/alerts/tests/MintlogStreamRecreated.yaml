@@ -13,16 +13,16 @@ tests:
         exp_alerts:
           - exp_labels: {object: 'MINTLOG_EVENTS', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Part of the stream was lost: MINTLOG_EVENTS'
-              description: 'It was made anew, or its server has lost what it had acknowledged. Events that it held may be in no history, and not in VictoriaLogs.'
+              summary: 'Stream data was lost: MINTLOG_EVENTS'
+              description: 'The object was recreated, or NATS lost acknowledged messages. Its events may be missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamrecreated'
       - eval_time: 50m
         alertname: MintlogStreamRecreated
         exp_alerts:
           - exp_labels: {object: 'MINTLOG_EVENTS', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Part of the stream was lost: MINTLOG_EVENTS'
-              description: 'It was made anew, or its server has lost what it had acknowledged. Events that it held may be in no history, and not in VictoriaLogs.'
+              summary: 'Stream data was lost: MINTLOG_EVENTS'
+              description: 'The object was recreated, or NATS lost acknowledged messages. Its events may be missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamrecreated'
       - {eval_time: 70m, alertname: MintlogStreamRecreated, exp_alerts: []}
   - name: and again
@@ -36,6 +36,6 @@ tests:
         exp_alerts:
           - exp_labels: {object: 'MINTLOG_EVENTS', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Part of the stream was lost: MINTLOG_EVENTS'
-              description: 'It was made anew, or its server has lost what it had acknowledged. Events that it held may be in no history, and not in VictoriaLogs.'
+              summary: 'Stream data was lost: MINTLOG_EVENTS'
+              description: 'The object was recreated, or NATS lost acknowledged messages. Its events may be missing from histories and from VictoriaLogs.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamrecreated'

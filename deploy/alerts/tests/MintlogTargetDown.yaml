@@ -14,6 +14,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: 'mintlog-metrics', instance: '10.0.0.1:9404', pod: 'mint-0', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: '10.0.0.1:9404 serves no metrics'
-              description: 'The pod mint-0 is down, or cannot be reached. No other alert sees what happens in it.'
+              summary: '10.0.0.1:9404 cannot be scraped'
+              description: 'Pod mint-0 is down or unreachable. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogtargetdown'

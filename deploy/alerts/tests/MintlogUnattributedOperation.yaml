@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {type: 'Unattributed', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Passwords changed without a request in the audit log: 2'
-              description: 'Find the tenant with kubectl credentials list -A. Either the change did not pass kube-apiserver, or the log lost the request.'
+              summary: 'Password changes without a matching audit event: 2'
+              description: 'The change bypassed kube-apiserver, or its audit event was lost. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogunattributedoperation'
   - name: what has gone, and what another alert is for, does not ring
     interval: 1m
@@ -30,7 +30,7 @@ tests:
         exp_alerts:
           - exp_labels: {type: 'Unattributed', severity: 'critical', service: 'mintlog'}
             exp_annotations:
-              summary: 'Passwords changed without a request in the audit log: 1'
-              description: 'Find the tenant with kubectl credentials list -A. Either the change did not pass kube-apiserver, or the log lost the request.'
+              summary: 'Password changes without a matching audit event: 1'
+              description: 'The change bypassed kube-apiserver, or its audit event was lost. Find the credential with kubectl credentials list -A.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogunattributedoperation'
       - {eval_time: 6m, alertname: MintlogUnattributedOperation, exp_alerts: []}

@@ -15,6 +15,6 @@ tests:
         exp_alerts:
           - exp_labels: {source: 'cp-1', severity: 'warning', service: 'mintlog'}
             exp_annotations:
-              summary: 'kube-apiserver cp-1 sends no audit events'
-              description: 'Its last batch that could be taken came 11m 0s ago. It drops batches after about four minutes.'
+              summary: 'kube-apiserver cp-1 is not sending audit events'
+              description: 'Its last accepted batch arrived 11m 0s ago. kube-apiserver drops a batch after about 90 seconds of retries.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogwebhooksilent'
