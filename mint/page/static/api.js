@@ -3,11 +3,12 @@
 /**
  * @typedef {{ id: string, revision: number, operation: string, at: string, by?: string, impersonatedBy?: string,
  *   attribution: string, response?: string }} Operation
- * @typedef {{ type: string, revision?: number, message: string, by?: string }} Finding
+ * @typedef {{ type: string, revision?: number, message: string, by?: string, impersonatedBy?: string }} Finding
+ * @typedef {{ by: string, impersonatedBy?: string }} Writer
  * @typedef {{ metadata: { name: string, namespace: string, uid: string, resourceVersion: string },
  *   spec: { application: { kind: string, name: string }, username: string, format: string },
  *   status: { password: { origin: string, at?: string, revision?: number, waiting?: string },
- *     engine?: { state: string, message?: string }, history?: Operation[], findings?: Finding[] } }} Credential
+ *     engine?: { state: string, message?: string }, history?: Operation[], findings?: Finding[], writers?: Writer[] } }} Credential
  * @typedef {{ username: string, password: string, id: string }} Answer
  */
 

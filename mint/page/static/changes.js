@@ -70,8 +70,8 @@ function changesOf(credential) {
 }
 
 /** @param {Change} c */
-const textOf = ({ credential: { metadata, spec }, operation: o, findings }) =>
-  [metadata.namespace, metadata.name, spec.username, ...(o ? [what(o), who(o).text] : findings.map((f) => f.by))].join(' ').toLowerCase();
+const textOf = ({ credential: { metadata, spec, status }, operation: o, findings }) =>
+  [metadata.namespace, metadata.name, spec.username, ...(o ? [what(o), who(o).text] : [...findings, ...status.writers ?? []].flatMap((w) => [w.by, w.impersonatedBy]))].join(' ').toLowerCase();
 
 /** @param {State} state @param {Actions} actions */
 export function everything({ changes, tenants, namespace, filter, problemsOnly, shown }, actions) {
@@ -109,8 +109,8 @@ function summary({ of, passed, silent }, found, alone) {
 }
 
 /** @param {Change} c */
-const row = ({ credential: { metadata }, operation: o, findings }) => h('li', { class: o?.operation.toLowerCase() ?? 'wrong' },
+const row = ({ credential: { metadata, status }, operation: o, findings }) => h('li', { class: o?.operation.toLowerCase() ?? 'wrong' },
   h('span', { class: 'what' }, o ? what(o) : title(findings[0])),
   h('span', { class: 'where' }, h('a', { href: address(metadata.namespace, metadata.name) }, metadata.name), ' ', h('small', {}, metadata.namespace)),
-  h('span', { class: 'who' }, o ? [actor(o), warned(findings)] : writer(findings)),
+  h('span', { class: 'who' }, o ? [actor(o), warned(findings)] : writer(findings, status.writers)),
   o && h('time', { datetime: o.at, title: new Date(o.at).toLocaleString() }, clock(o.at)));

@@ -24,9 +24,12 @@ export function actor(o) {
   return h('bdi', { class: own ? 'own' : 'person' }, text);
 }
 
-/** Who wrote a password by hand, if somebody did. @param {Finding[]} findings */
-export function writer(findings) {
+/** Who wrote a password by hand, if somebody did. @param {Finding[]} findings @param {import('./api.js').Writer[]} [candidates] */
+export function writer(findings, candidates = []) {
   const byHand = findings.find((f) => f.type === 'OutOfBand');
+  if (byHand && candidates.length > 1) {
+    return h('span', {}, candidates.map((candidate, i) => [i > 0 ? ' or ' : null, actor({ ...candidate, attribution: 'AuditLog' })]));
+  }
   return byHand && actor({ ...byHand, attribution: byHand.by ? 'AuditLog' : 'Unattributed' });
 }
 

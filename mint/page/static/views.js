@@ -79,7 +79,7 @@ function all({ namespace, filter }, list, actions) {
 /** @param {Credential} c */
 function row({ metadata, spec, status }) {
   const newest = status.history?.[0];
-  const byHand = writer(status.findings ?? []);
+  const byHand = writer(status.findings ?? [], status.writers);
   return h('li', {}, h('a', { href: address(metadata.namespace, metadata.name) },
     h('span', { class: 'what' }, h('b', {}, metadata.name), h('small', {}, 'user ', isolated(name(spec.username)))),
     h('span', { class: 'state' }, origin(status.password), warned(status.findings ?? [])),
