@@ -166,7 +166,7 @@ func (m *maker) krew() error {
 		if errors.Is(err, os.ErrNotExist) { // it was not asked for
 			return fmt.Sprintf("uri: %s", uri), nil
 		}
-		return fmt.Sprintf("uri: %s\n      sha256: %x", uri, sha256.Sum256(content)), err
+		return fmt.Sprintf("uri: %s\n    sha256: %x", uri, sha256.Sum256(content)), err
 	}
 	manifest, err := template.New("").Funcs(template.FuncMap{"addURIAndSha": archive}).Parse(string(text))
 	if err != nil {
