@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -24,20 +22,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/mintlog/mintlog/ingest/fluentbit"
+	"github.com/mintlog/mintlog/test/reference"
 )
-
-var updateMetrics = flag.Bool("update-metrics", false, "write docs/metrics.md anew")
-
-const metricsHead = `# Metrics
-
-Each part serves them under ` + "`/metrics`" + ` at its ` + "`--metrics-address`" + ` (port 9404 in the chart), beside those of the Go
-runtime and of the process; the plugin for Fluent Bit at its ` + "`metrics_address`" + `. No label holds the name of who asked for
-anything: the histories and VictoriaLogs have that. What ends in ` + "`_total`" + ` counts from the start of the process; of a histogram there are ` + "`_bucket`, `_sum`" + `
-and ` + "`_count`" + `. [alerts.md](alerts.md) says which of these to wake for.
-
-| metric | labels | what it says |
-|---|---|---|
-`
 
 // frontProxyAuthority is the URL of what answers the one question that the mint server asks before it counts anything.
 func frontProxyAuthority(t *testing.T, ca string) string {
@@ -83,7 +69,7 @@ func everyMetric(t *testing.T) []string {
 	house, limits, kubernetes := &houseFlags{namespace: "mintlog", policies: "require"}, &limitFlags{}, &clusterFlags{kubeconfig: kubeconfig}
 	add := func(_ []part, err error) { require.NoError(t, err) }
 	add((&mintFlags{bindAddress: "127.0.0.1", certFile: certificate, keyFile: key, retention: 24 * time.Hour, attribution: strict}).parts(p, house, limits, &knownGaps{}, s, kubernetes))
-	add((&accountsFlags{projector: "projector", removalDelay: time.Minute}).parts(p, house, limits, kubernetes, true))
+	add((&accountsFlags{workers: 1, projector: "projector", removalDelay: time.Minute}).parts(p, house, limits, kubernetes, true))
 	add((&ingestFlags{auditLogs: []string{filepath.Join(state, "audit.log")}}).parts(p, s, state))
 	add((&webhookFlags{address: "127.0.0.1:0", certFile: certificate, keyFile: key, clientCAFile: ca, setAside: filepath.Join(state, "aside")}).parts(p, s))
 	add((&projectFlags{own: []string{"mint"}}).parts(p, s, house, kubernetes))
@@ -91,6 +77,7 @@ func everyMetric(t *testing.T) []string {
 	add((&kmsFlags{host: "127.0.0.1:1", scope: "/{namespace}", serviceAccount: "kms"}).parts(p, house, kubernetes))
 	_, err = fluentbit.New(fluentbit.Options{Name: "n", TagPrefix: "audit.", Publisher: s, Registerer: p.registry})
 	require.NoError(t, err)
+	p.registry.MustRegister(prometheus.NewGauge(archiveDisabledMetric), prometheus.NewGauge(buildInfoMetric))
 
 	described := make(chan *prometheus.Desc)
 	go func() {
@@ -124,19 +111,8 @@ func everyMetric(t *testing.T) []string {
 	return sorted
 }
 
-func TestTheCatalogueHasEveryMetricAndNoOther(t *testing.T) {
-	var want bytes.Buffer
-	want.WriteString(metricsHead)
-	for _, row := range everyMetric(t) {
-		want.WriteString(row)
-	}
-	path := filepath.Join("..", "..", "docs", "metrics.md")
-	if *updateMetrics {
-		require.NoError(t, os.WriteFile(path, want.Bytes(), 0o644))
-	}
-	is, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.Equal(t, want.String(), string(is), "go test ./cmd/mintlog -run Catalogue -update-metrics writes it anew")
+func TestGeneratedMetricsReference(t *testing.T) {
+	reference.CheckSection(t, "docs/metrics.md", "metrics", reference.Header("Metric", "Labels", "Description")+strings.Join(everyMetric(t), ""))
 }
 
 func TestEveryMetricIsPrefixedAndNoLabelHoldsAName(t *testing.T) {

@@ -28,7 +28,7 @@ func Commands(command *cobra.Command) string {
 		page.WriteString(Header("Flag", "Default", "Description") + rows.String() + "\n")
 	}
 	for _, child := range command.Commands() {
-		if child.IsAvailableCommand() {
+		if child.IsAvailableCommand() && child.Name() != "completion" { // cobra's own
 			page.WriteString(Commands(child))
 		}
 	}
