@@ -71,6 +71,7 @@ var scenarios = []scenario{
 	{"publish", "the same, published durably", (*bencher).publish},
 	{"webhook", "kube-apiserver's audit webhook at its full rate, for a minute", (*bencher).webhook},
 	{"applications", "10,000 applications of three accounts each, in 500 namespaces", (*bencher).applications},
+	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"who", "who rotated what, asked of a million events", (*bencher).who},
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
 	{"kms", "1,000 KMSSecrets in step with a KMS", (*bencher).kms},
