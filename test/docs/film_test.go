@@ -88,7 +88,7 @@ func lines(printed string) []string {
 
 const (
 	lineHeight = 19
-	filmHead   = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 %[1]d" width="800" height="%[1]d" role="img" aria-label="A password is asked for and shown once; later the history names who changed it">
+	filmHead   = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 %[1]d" width="800" height="%[1]d" role="img" aria-label="A password is minted and shown once; later the history names who changed it">
 <style>text{font:14px ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace;fill:#c9d1d9;white-space:pre}.p{font-weight:700;fill:#fff}.c{fill:#8b949e}.g{fill:#7ee787}
 %[2]s@media (prefers-reduced-motion:reduce){g{animation:none!important}.s%[3]d{opacity:1}}</style>
 <rect width="100%%" height="100%%" rx="8" fill="#0d1117"/><circle cx="18" cy="15" r="5" fill="#ff5f56"/><circle cx="34" cy="15" r="5" fill="#ffbd2e"/><circle cx="50" cy="15" r="5" fill="#27c93f"/>

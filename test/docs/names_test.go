@@ -29,8 +29,10 @@ func pages(t *testing.T) map[string]string {
 	names, err := filepath.Glob(filepath.Join(cluster.Root(), "docs", "*.md"))
 	require.NoError(t, err)
 	require.NotEmpty(t, names)
+	top, err := filepath.Glob(filepath.Join(cluster.Root(), "*.md"))
+	require.NoError(t, err)
 	all := map[string]string{}
-	for _, name := range append(names, filepath.Join(cluster.Root(), "README.md")) {
+	for _, name := range append(names, top...) {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
 		path, err := filepath.Rel(cluster.Root(), name)
@@ -196,12 +198,12 @@ func TestWhateverAReaderMayMeetHasItsPlaceOnHisPage(t *testing.T) {
 			assert.True(t, place.MatchString(all[filepath.Join("docs", page)]), "%s does not say what %s is", page, name)
 		}
 	}
-	f("tenants.md", 9, constants(t, "store/history", "Finding")...)
+	f("api.md", 9, constants(t, "store/history", "Finding")...)
 	f("alerts.md", 9, constants(t, "store/history", "Finding")...)
-	f("tenants.md", 12, v1alpha1.OriginNotIssued, v1alpha1.OriginMigrated, v1alpha1.OriginMinted, v1alpha1.OriginRevoked,
+	f("api.md", 12, v1alpha1.OriginNotIssued, v1alpha1.OriginMigrated, v1alpha1.OriginMinted, v1alpha1.OriginRevoked,
 		v1alpha1.AttributionAuditLog, v1alpha1.AttributionPlatform, v1alpha1.AttributionPending, v1alpha1.AttributionUnattributed,
 		v1alpha1.AttributionExpired, v1alpha1.ResponseSuccess, v1alpha1.ResponseUnknown, v1alpha1.FindingNotServed)
-	f("operators.md", 8, constants(t, "mint/controller", "reason")...)
+	f("api.md", 8, constants(t, "mint/controller", "reason")...)
 	f("kms.md", 15, constants(t, "mint/kms", "reason")...)
 	f("kinds.md", 5, definition.ValuesMap, definition.ValuesList, definition.Static, definition.Expression, definition.Webhook)
 	f("kinds.md", 6, format.Names()...)

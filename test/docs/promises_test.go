@@ -37,8 +37,8 @@ func TestEachTestThatAPageNamesIsThere(t *testing.T) {
 }
 
 func TestEachPromiseIsHeldByATest(t *testing.T) {
-	text := pages(t)[filepath.Join("docs", "promises.md")]
-	_, table, found := strings.Cut(text, "| promise | tests |\n|---|---|\n")
+	text := pages(t)[filepath.Join("docs", "testing.md")]
+	_, table, found := strings.Cut(text, "| Guarantee | Tests |\n|---|---|\n")
 	require.True(t, found)
 	table, _, _ = strings.Cut(table, "\n\n")
 	rows := strings.Split(strings.TrimSpace(table), "\n")
