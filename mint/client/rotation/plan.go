@@ -93,7 +93,7 @@ func (s *switcher) preflight(ctx context.Context, p *plan) error {
 	if err := s.checkTarget(ctx, p.target); err != nil {
 		return err
 	}
-	if err := s.checkWorkloads(ctx, p.state.Restart); err != nil {
+	if err := s.checkWorkloads(ctx, p); err != nil {
 		return err
 	}
 	if s.revokes(*p) {
@@ -141,8 +141,8 @@ func (s *switcher) checkTarget(ctx context.Context, t target) error {
 }
 
 // checkWorkloads also requires that Restart includes the workloads of an unfinished switch, unless they were deleted.
-func (s *switcher) checkWorkloads(ctx context.Context, unfinished []string) error {
-	for _, name := range unfinished {
+func (s *switcher) checkWorkloads(ctx context.Context, p *plan) error {
+	for _, name := range p.state.Restart {
 		w, err := ParseWorkload(name)
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func (s *switcher) checkWorkloads(ctx context.Context, unfinished []string) erro
 		}
 	}
 	for _, w := range s.Restart {
-		if err := s.checkWorkload(ctx, w); err != nil {
+		if err := s.checkWorkload(ctx, p, w); err != nil {
 			return err
 		}
 	}

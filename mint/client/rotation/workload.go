@@ -119,23 +119,23 @@ func (s *switcher) annotateTemplate(ctx context.Context, w Workload, resourceVer
 	return err
 }
 
-// oldPod returns the name of a pod that predates the mint and may still be running, or "". The workload's status cannot
-// tell, because it omits terminating pods.
-func (s *switcher) oldPod(ctx context.Context, o *workloadObject, id string) (string, error) {
+// oldPod returns the name of a pod that is old and may still be running, or "". The workload's status cannot tell,
+// because it omits terminating pods.
+func (s *switcher) oldPod(ctx context.Context, o *workloadObject, isOld func(*corev1.Pod) bool) (string, error) {
 	pods, err := s.pods.List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(o.Spec.Selector)})
 	if err != nil {
 		return "", err
 	}
 	for _, pod := range pods.Items {
 		stopped := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-		if o.owns(&pod) && !stopped && pod.Annotations[s.restartAnnotation()] != id {
+		if o.owns(&pod) && !stopped && isOld(&pod) {
 			return pod.Name, nil
 		}
 	}
 	return "", nil
 }
 
-func (s *switcher) checkWorkload(ctx context.Context, w Workload) error {
+func (s *switcher) checkWorkload(ctx context.Context, p *plan, w Workload) error {
 	o, err := s.readWorkload(ctx, w)
 	if err != nil {
 		return err
@@ -147,8 +147,14 @@ func (s *switcher) checkWorkload(ctx context.Context, w Workload) error {
 		strategy.RollingUpdate != nil && strategy.RollingUpdate.Partition != nil && *strategy.RollingUpdate.Partition > 0:
 		return invalid("%s must use the RollingUpdate strategy without a partition", w)
 	}
-	if _, err := s.oldPod(ctx, o, ""); err != nil {
+	// After a switch without a restart, older pods still use the login that is about to be minted.
+	unrevoked := p.state.Previous.isCurrent(p.next) && client.MayBeInUse(p.next) && s.Idle != p.next.Name
+	pod, err := s.oldPod(ctx, o, func(pod *corev1.Pod) bool { return unrevoked && pod.CreationTimestamp.Time.Before(p.state.Active.At) })
+	if err != nil {
 		return err
+	}
+	if pod != "" {
+		return fmt.Errorf("%w: pod/%s predates the last switch and may still use %s: restart %s first", ErrInUse, pod, p.next.Name, w)
 	}
 	return s.annotateTemplate(ctx, w, "", "dry-run", metav1.DryRunAll)
 }
@@ -178,7 +184,7 @@ func (s *switcher) restart(ctx context.Context, w Workload, active password) err
 		if pending, err := o.rollout(); err != nil || pending != "" {
 			return w.String() + ": " + pending, err
 		}
-		pod, err := s.oldPod(ctx, o, active.ID)
+		pod, err := s.oldPod(ctx, o, func(pod *corev1.Pod) bool { return pod.Annotations[s.restartAnnotation()] != active.ID })
 		if pod == "" {
 			return "", err
 		}
