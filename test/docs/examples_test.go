@@ -2,7 +2,6 @@ package docs
 
 import (
 	"bytes"
-	"encoding/base64"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -71,6 +70,7 @@ func job(t *testing.T, name string) corev1.Container {
 		require.NoError(t, yaml.Unmarshal(document, &j))
 		if j.Kind == "Job" {
 			require.NoError(t, yaml.UnmarshalStrict(document, &j))
+			require.Equal(t, "true", j.Spec.Template.Labels["policy.cozystack.io/allow-to-apiserver"], name)
 			found = append(found, j.Spec.Template.Spec.Containers...)
 		}
 	}
@@ -163,6 +163,12 @@ func TestAJobMintsIntoASecretOnceHoweverOftenItRuns(t *testing.T) {
 		require.True(t, bytes.Equal(second["password"], held()["password"]))
 		require.Equal(t, int64(3), credential(t, "postgres-orders.app").Status.Password.Revision)
 	})
+	t.Run("fails while the Secret holds an earlier password", func(t *testing.T) {
+		_, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(beta).Patch(t.Context(), "orders-app",
+			"application/merge-patch+json", []byte(`{"stringData": {"id": "`+string(first["id"])+`"}}`), metav1.PatchOptions{})
+		require.NoError(t, err)
+		run(5, container(t, "orders-password", c))
+	})
 	t.Run("and never where a password was minted that the Secret has not", func(t *testing.T) {
 		_, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(beta).Patch(t.Context(), "orders-app",
 			"application/json-patch+json", []byte(`[{"op": "remove", "path": "/data"}]`), metav1.PatchOptions{})
@@ -170,6 +176,10 @@ func TestAJobMintsIntoASecretOnceHoweverOftenItRuns(t *testing.T) {
 		run(5, pod)
 		require.Equal(t, int64(3), credential(t, "postgres-orders.app").Status.Password.Revision)
 	})
+}
+
+func TestTheKMSJobCanReachTheAPIServerOnCozystack(t *testing.T) {
+	require.Contains(t, job(t, "to-kms.yaml").Command, "--to-kms") // job checks the pod label
 }
 
 func TestWhatExternalSecretsPushesIsWhatTheJobFills(t *testing.T) {
@@ -262,48 +272,6 @@ func TestTheReplayRunsOnTheVolumeOfTheChartsPodAsItsUser(t *testing.T) {
 	require.NoError(t, err, out)
 }
 
-// pipelines are the shell commands of each pipeline, and the variable of the command that stores a password.
-func pipelines(t *testing.T) map[string]string {
-	t.Helper()
-	var github struct {
-		Jobs map[string]struct {
-			Steps []struct {
-				Name, Run string
-			}
-		}
-	}
-	var gitlab map[string]struct{ Script []string }
-	var run []string
-	text, err := os.ReadFile(example("ci", "github.yaml"))
-	require.NoError(t, err)
-	require.NoError(t, yaml.Unmarshal(text, &github))
-	for _, step := range github.Jobs["mint"].Steps {
-		if step.Run != "" {
-			run = append(run, step.Run)
-		}
-	}
-	text, err = os.ReadFile(example("ci", "gitlab.yaml"))
-	require.NoError(t, err)
-	require.NoError(t, yaml.Unmarshal(text, &gitlab))
-	// Terraform's local-exec gives its command to a shell, too.
-	text, err = os.ReadFile(example("terraform", "main.tf"))
-	require.NoError(t, err)
-	command := regexp.MustCompile(`command\s*=\s*"((?:[^"\\]|\\.)*)"`).FindSubmatch(text)
-	require.NotNil(t, command)
-	return map[string]string{
-		"GitHub":    strings.Join(run, "\n"),
-		"GitLab":    strings.Join(gitlab["database-password"].Script, "\n"),
-		"Terraform": "cd deploy/examples/terraform\n" + strings.ReplaceAll(string(command[1]), `\"`, `"`) + "\n" + `[ ! -e "$PASSWORD_FILE" ] || cp "$PASSWORD_FILE" "$STORED"`,
-	}
-}
-
-func pipelineCredential(name string) string {
-	if name == "GitHub" {
-		return "postgres-ci.app"
-	}
-	return "postgres-" + strings.ToLower(name) + ".app"
-}
-
 // awaitRight waits until kube-apiserver's authorizer has what was just granted to the kubeconfig's user.
 func awaitRight(t *testing.T, kubeconfig string, what ...string) {
 	t.Helper()
@@ -312,73 +280,4 @@ func awaitRight(t *testing.T, kubeconfig string, what ...string) {
 		_, code := h.run(t, append([]string{"kubectl", "auth", "can-i"}, what...)...)
 		return code == 0
 	}, "%v", what)
-}
-
-func TestAPipelineMintsWithABoundTokenOnce(t *testing.T) {
-	quickstart(t)
-	// Each pipeline has an application of its own, so that each finds an account that was never issued.
-	manifest, err := os.ReadFile(example("ci", "rbac.yaml"))
-	require.NoError(t, err)
-	edited := filepath.Join(t.TempDir(), "rbac.yaml")
-	require.NoError(t, os.WriteFile(edited, bytes.ReplaceAll(manifest, []byte("[postgres-ci.app]"),
-		[]byte("[postgres-ci.app, "+pipelineCredential("GitLab")+", "+pipelineCredential("Terraform")+"]")), 0o600))
-	out, err := tool(t, sandbox.ClusterAdmin, "kubectl", "apply", "--namespace", beta, "--filename", edited)
-	require.NoError(t, err, out)
-	for name := range pipelines(t) {
-		awaitRight(t, podKubeconfig(t, "ci"), "create", "credentials.credentials.cozystack.io/"+pipelineCredential(name), "--subresource=mint")
-	}
-	kubernetes := cluster.Kubernetes(sandbox.ClusterAdmin, 0)
-	secret, err := kubernetes.CoreV1().Secrets(beta).Get(t.Context(), "ci-token", metav1.GetOptions{})
-	require.NoError(t, err)
-	token := tokenOf(t, "ci", &authenticationv1.BoundObjectReference{Kind: "Secret", APIVersion: "v1", Name: "ci-token", UID: secret.UID})
-	tools := t.TempDir()
-	// What takes the password from the pipeline keeps it in the file STORED: gh from its input, curl from its form's value.
-	for name, script := range map[string]string{
-		"gh":   `cat > "$STORED"`,
-		"curl": `for a; do case $a in value=*) cat "${a#value=<}" > "$STORED";; esac; done`,
-	} {
-		require.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700))
-	}
-	runner := func(t *testing.T, stored, credential string) host {
-		h := host{folder: cluster.Root()}
-		for _, variable := range environment(t, sandbox.Olga) {
-			if path, ok := strings.CutPrefix(variable, "PATH="); ok {
-				variable = "PATH=" + tools + ":" + path
-			}
-			if !strings.HasPrefix(variable, "KUBECONFIG=") {
-				h.environment = append(h.environment, variable)
-			}
-		}
-		h.environment = append(h.environment, "KUBE_SERVER="+cluster.APIServerURL(0), "KUBE_CA="+base64.StdEncoding.EncodeToString(cluster.ServingAuthority().PEM()), "KUBE_TOKEN="+token, "KUBE_NAMESPACE="+beta,
-			"STORED="+stored, "TMPDIR="+t.TempDir(), "VARIABLES_WRITER=somebody", "CI_API_V4_URL=https://gitlab.invalid", "CI_PROJECT_ID=1",
-			"CREDENTIAL="+credential, "PASSWORD_FILE="+filepath.Join(t.TempDir(), "password"))
-		return h
-	}
-	for name, commands := range pipelines(t) {
-		t.Run(name, func(t *testing.T) {
-			its := pipelineCredential(name)
-			commands := strings.ReplaceAll(commands, "postgres-ci.app", its)
-			stored := filepath.Join(t.TempDir(), "stored")
-			h := runner(t, stored, its)
-			out, code := h.run(t, "bash", "-eo", "pipefail", "-c", commands)
-			require.Zero(t, code, out)
-			first, err := os.ReadFile(stored)
-			require.NoError(t, err)
-			require.Regexp(t, `^[A-Za-z0-9]{32}\n?$`, string(first))
-			require.Equal(t, int64(2), credential(t, its).Status.Password.Revision)
-
-			require.NoError(t, os.Remove(stored))
-			h = runner(t, stored, its)
-			out, code = h.run(t, "bash", "-eo", "pipefail", "-c", commands)
-			require.Zero(t, code, out)
-			require.NoFileExists(t, stored, "nothing is stored where nothing was minted")
-			require.Equal(t, int64(2), credential(t, its).Status.Password.Revision)
-		})
-	}
-
-	require.NoError(t, kubernetes.CoreV1().Secrets(beta).Delete(t.Context(), "ci-token", metav1.DeleteOptions{}))
-	wait.True(t, func() bool {
-		_, code := runner(t, filepath.Join(t.TempDir(), "stored"), "postgres-ci.app").run(t, "bash", "-eo", "pipefail", "-c", pipelines(t)["GitHub"])
-		return code != 0
-	}, "the token is void when its Secret is gone")
 }

@@ -1,5 +1,5 @@
-# Who a pipeline is: it may see and mint one credential, and nothing else. Its token is bound to the Secret ci-token, which
-# holds nothing: delete that, and the token is void.
+# The pipeline's identity, which can read and mint one credential. Its token is bound to the empty ci-token Secret; deleting
+# that Secret invalidates the token.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: ci}

@@ -1,5 +1,4 @@
-# What the jobs beside this file run in: a shell, kubectl and its plugin credentials. Built from the top folder of the
-# repository:
+# The image for the Jobs in this directory: a shell, kubectl and the plugin. Build it from the repository root:
 #   docker build --file deploy/examples/gitops/Dockerfile --tag kubectl-credentials .
 FROM golang:1.26 AS build
 WORKDIR /source

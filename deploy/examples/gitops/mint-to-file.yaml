@@ -15,6 +15,8 @@ spec:
     rules:
       - {action: FailJob, onExitCodes: {containerName: mint, operator: In, values: [2, 3, 4, 5]}}
   template:
+    metadata:
+      labels: {policy.cozystack.io/allow-to-apiserver: "true"} # required by Cozystack's network policy
     spec:
       serviceAccountName: orders-password
       restartPolicy: Never
@@ -30,10 +32,10 @@ spec:
             - -euc
             - |
               if grep -qs . password; then
-                echo "there is a password: nothing to do"
+                echo "the password is already stored: nothing to do"
                 exit 0
               fi
-              rm -f password # made by a run that ended before its mint
+              rm -f password # left by a run that ended before its mint
               kubectl credentials mint postgres-orders.app --if-origin NotIssued --to-file password
           volumeMounts:
             - {name: data, mountPath: /data}

@@ -1,17 +1,17 @@
-# Mints the first password of postgres-orders.app into the Secret orders-app (password, and the id of the operation that
-# made it), and does nothing when it runs again. To rotate, set REPLACE to that id, which "kubectl credentials history"
-# shows, and give the Job another name.
+# Mints the first password of postgres-orders.app into the orders-app Secret, with the ID of that mint. A later run changes
+# nothing, and fails if the Secret lacks the current password. To rotate, set REPLACE to that ID and rename the Job.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: orders-password}
 spec:
   backoffLimit: 3
-  # What no retry mends: a wrong command line (2), no right (3), no such credential (4), a password that the Secret does not
-  # hold and that may not be replaced (5).
+  # Retrying does not fix invalid arguments (2), missing permissions (3), a missing credential (4) or a conflict (5).
   podFailurePolicy:
     rules:
       - {action: FailJob, onExitCodes: {containerName: mint, operator: In, values: [2, 3, 4, 5]}}
   template:
+    metadata:
+      labels: {policy.cozystack.io/allow-to-apiserver: "true"} # required by Cozystack's network policy
     spec:
       serviceAccountName: orders-password
       restartPolicy: Never
@@ -30,7 +30,8 @@ spec:
             - |
               umask 077
               held=$(kubectl get secret orders-app --output go-template='{{with .data}}{{with .id}}{{base64decode .}}{{end}}{{end}}')
-              if [ -n "$held" ] && [ "$held" != "$REPLACE" ]; then
+              newest=$(kubectl get credentials.credentials.cozystack.io postgres-orders.app --ignore-not-found --output jsonpath='{.status.history[0].id}')
+              if [ -n "$held" ] && [ "$held" = "$newest" ] && [ "$held" != "$REPLACE" ]; then
                 echo "orders-app holds the password of operation $held: nothing to do"
                 exit 0
               fi
@@ -38,7 +39,7 @@ spec:
               kubectl credentials mint postgres-orders.app "$@" --output json --to-file answer
               sed -n 's/.*"password":"\([A-Za-z0-9]*\)".*/\1/p' answer | tr -d '\n' > password
               sed -n 's/.*"id":"\([0-9a-f]*\)".*/\1/p' answer | tr -d '\n' > id
-              # From here on the password is nowhere but in this pod.
+              # Only this pod has the password now, so keep trying.
               tries=0
               until kubectl create secret generic orders-app --from-file=password --from-file=id --dry-run=client --output yaml |
                 kubectl apply --server-side --field-manager=orders-password --filename=-; do

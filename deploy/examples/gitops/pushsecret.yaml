@@ -1,4 +1,4 @@
-# External Secrets takes the password from the Secret orders-app to where other clusters and people read it.
+# External Secrets pushes the password from the orders-app Secret to an external secret store.
 apiVersion: external-secrets.io/v1alpha1
 kind: PushSecret
 metadata: {name: orders-app}

@@ -1,5 +1,5 @@
-# Who runs the jobs, and the least that they need: one credential to see and to mint, one Secret to fill, which is here
-# already because RBAC cannot tell by name who may create one.
+# The Jobs' identity, which can read and mint one credential and update one Secret. The Secret is created here because RBAC
+# cannot restrict create by name.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: orders-password}

@@ -1,8 +1,6 @@
-# An application gets its database's first password, and nobody sees it: a Job puts it into the KMS, a KMSSecret brings it
-# to the Secret orders-db, and the Deployment uses that. The KMSSecret, its grant and the Deployment may as well lie in
-# another cluster, where mintlog's part kms runs.
-#
-# Who mints, and the least that it takes: one credential to see and to mint.
+# Delivers the first password without showing it to anyone: a Job stores it in the KMS, a KMSSecret syncs it to the orders-db
+# Secret, and the Deployment reads that. The KMSSecret, its grant and the Deployment can be in another cluster that runs
+# mintlog's kms component.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: orders-to-kms}
@@ -20,19 +18,19 @@ metadata: {name: orders-to-kms}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: orders-to-kms}
 subjects: [{kind: ServiceAccount, name: orders-to-kms}]
 ---
-# Run again it changes nothing. To rotate, give it another name, and --if-id with the newest operation's id in place of
-# --if-origin.
+# A second run changes nothing. To rotate, rename the Job and replace --if-origin with --if-id and the newest operation's ID.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: orders-to-kms}
 spec:
   backoffLimit: 10
-  # What no retry mends: a wrong command line (2), no right (3), no such credential (4), a password that the KMS does not have
-  # and that may not be replaced (5).
+  # Retrying does not fix invalid arguments (2), missing permissions (3), a missing credential (4) or a conflict (5).
   podFailurePolicy:
     rules:
       - {action: FailJob, onExitCodes: {containerName: mint, operator: In, values: [2, 3, 4, 5]}}
   template:
+    metadata:
+      labels: {policy.cozystack.io/allow-to-apiserver: "true"} # required by Cozystack's network policy
     spec:
       serviceAccountName: orders-to-kms
       restartPolicy: Never
@@ -40,7 +38,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: mint
-          image: kubectl-credentials # of the Dockerfile beside this file
+          image: kubectl-credentials # built from the Dockerfile in this directory
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           command: [kubectl-credentials, mint, postgres-orders.app, --if-origin, NotIssued, --to-kms, "kms.kms:9999/tenant-beta"]
 ---
@@ -54,7 +52,7 @@ spec:
       secretsScope: {keys: [postgres-orders.app]}
   managedSecretReference: {secretName: orders-db, creationPolicy: Owner}
 ---
-# What "mintlog kms grant --print" prints for it. Whoever applies it must hold these rights himself.
+# The output of "mintlog kms grant --print". Applying it requires holding these permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: mintlog-kms-orders}
@@ -68,7 +66,7 @@ metadata: {name: mintlog-kms-orders}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-kms-orders}
 subjects: [{kind: ServiceAccount, name: kms, namespace: mintlog}]
 ---
-# Its pods start when the Secret is there.
+# The pods start once the Secret exists.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: orders}

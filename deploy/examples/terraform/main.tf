@@ -1,8 +1,8 @@
-# Terraform's kubernetes provider cannot create a subresource, so a mint is a command. It runs when this resource is made,
-# and not at a plan or at later applies; where there is a password already it changes nothing. What it makes is a file of
-# mode 0600 on the machine that runs Terraform, and not in the state. Take it from there to where it belongs.
+# Terraform's kubernetes provider cannot create subresources, so a provisioner mints the first password when this resource
+# is created. The password goes to a file with mode 0600 on the machine that runs Terraform, not into the state.
 #
-# A provisioner that fails leaves the resource tainted: the next apply runs it again, and finds a password if one was made.
+# A failed provisioner taints the resource. The next apply succeeds only if it can mint a first password, or if the file holds
+# the current one. To replace a lost password, set REPLACE in the environment; see ../ci/mint-once.sh.
 terraform {
   required_version = ">= 1.4"
 }
