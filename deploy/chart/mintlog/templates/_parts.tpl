@@ -31,6 +31,7 @@
 - --log-level={{ .root.Values.logLevel }}
 {{ include "mintlog.natsArguments" . }}
 {{ include "mintlog.archiveArguments" .root }}
+- --own-user={{ include "mintlog.ownUsers" .root }}
 {{- end -}}
 
 {{- define "mintlog.arguments.streams" -}}

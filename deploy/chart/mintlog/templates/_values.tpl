@@ -6,9 +6,6 @@
 {{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts")) }}
 {{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
 {{- end }}
-{{- if and $values.mode $values.shape (ne $values.mode $values.shape) }}
-{{- fail "shape is a deprecated name for mode: remove it" }}
-{{- end }}
 {{- $_ := set $values "mode" (coalesce $values.mode $values.shape (empty $values.stream.url | ternary "all" "parts")) }}
 {{- if and $values.victorialogs.bearerTokenSecret $values.victorialogs.basicAuthSecret }}
 {{- fail "set only one of victorialogs.bearerTokenSecret and victorialogs.basicAuthSecret" }}
