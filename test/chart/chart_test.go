@@ -127,23 +127,12 @@ func TestNoContainerCanGainOrWriteAnything(t *testing.T) {
 }
 
 func TestTheKeyThatTheChartMakesIsOneThatTheArchiverReads(t *testing.T) {
-	found := false
-	require.NoError(t, documents(render(t, "--values", shapes(t)["large"]), func(kind metav1.TypeMeta, document []byte) error {
-		if kind.Kind != "Secret" {
-			return nil
-		}
-		var s corev1.Secret
-		require.NoError(t, unmarshal(document, &s))
-		if s.Name != "mintlog-archive-key" {
-			return nil
-		}
-		found = true
-		file := filepath.Join(t.TempDir(), "key")
-		require.NoError(t, os.WriteFile(file, s.Data["key"], 0o600))
-		_, err := archive.OpenKey(file)
-		return err
-	}))
-	require.True(t, found)
+	i := &installation{installable(), t}
+	i.install("--values", shapes(t)["large"])
+	file := filepath.Join(t.TempDir(), "key")
+	require.NoError(t, os.WriteFile(file, i.secret("mintlog-archive-key")["key"], 0o600))
+	_, err := archive.OpenKey(file)
+	require.NoError(t, err)
 }
 
 func TestMintlogTakesTheArgumentsOfEveryContainer(t *testing.T) {
@@ -181,7 +170,10 @@ func TestAPodIsServedByWhatIsMadeForIt(t *testing.T) {
 			}
 			accounts[w.pod.ServiceAccountName] = true
 		}
-		delete(accounts, "default") // each namespace has one
+		delete(accounts, "default")                                             // each namespace has one
+		if strings.Contains(string(text), "serviceAccountName: certificates") { // of the Jobs
+			accounts["certificates"] = true
+		}
 		require.NoError(t, documents(text, func(kind metav1.TypeMeta, document []byte) error {
 			switch kind.Kind {
 			case "Service":
@@ -228,7 +220,7 @@ func TestTheSchemaRefusesWrongValues(t *testing.T) {
 	f("large", "/victorialogs/url", "victorialogs.url=http://vlinsert:9481/insert")
 	f("large", "/authorities/configMap", "authorities.configMap=Platform")
 	f("large", "/image/digest", "image.digest=latest")
-	f("large", "missing property 'apiServers'", "networkPolicies.apiServers=null")
+	f("large", "missing property 'apiServers'", "networkPolicies.apiServers=null", "networkPolicies.fromEntities=null")
 	f("large", "/networkPolicies/apiServers/0", "networkPolicies.apiServers[0]=control-plane")
 	f("large", "/serviceAccounts/mint", "serviceAccounts.mint=Mint")
 	f("large", "/policies/breakGlassGroup", `policies.breakGlassGroup=a" in x || "`)
@@ -266,7 +258,7 @@ func TestTheSchemaTakesTheAddressesOfBothFamilies(t *testing.T) {
 
 func TestTwoPartsAreNeverOneIdentity(t *testing.T) {
 	_, err := cluster.RenderChart(t.Context(), "--values", shapes(t)["large"], "--set", "serviceAccounts.ingest=mint")
-	require.ErrorContains(t, err, "serviceAccounts: two parts have one name")
+	require.ErrorContains(t, err, "serviceAccounts: names must be distinct")
 }
 
 func TestANameOfAnAuditWebhooksClientIsTakenAsItIs(t *testing.T) {
@@ -336,7 +328,11 @@ func TestTheChartGrantsWhatTheListSays(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, listed.Read(text))
 	}
-	require.NoError(t, rendered.Read(render(t, "--values", shapes(t)["large"])))
+	require.NoError(t, rendered.Read(render(t, "--values", shapes(t)["large"], "--set", "archiver.keySecret=key")))
+	for _, name := range []string{"mintlog-accountsets-admin", "mintlog-accountsets-view"} { // they depend on the values
+		require.Contains(t, rendered.ClusterRoles, name)
+		delete(rendered.ClusterRoles, name)
+	}
 	require.Len(t, rendered.ClusterRoles, len(listed.ClusterRoles))
 	for name, role := range listed.ClusterRoles {
 		require.Equal(t, role.Rules, rendered.ClusterRoles[name].Rules, name)

@@ -31,6 +31,7 @@ import (
 var foreignKinds = []struct{ group, version, kind, plural string }{
 	{"cert-manager.io", "v1", "Certificate", "certificates"},
 	{"cert-manager.io", "v1", "Issuer", "issuers"},
+	{"cilium.io", "v2", "CiliumNetworkPolicy", "ciliumnetworkpolicies"},
 	{"monitoring.coreos.com", "v1", "ServiceMonitor", "servicemonitors"},
 }
 

@@ -9,7 +9,7 @@ import (
 
 func TestThePartKMSReachesNoSecretClusterWideAndIsNeverPartOfAnother(t *testing.T) {
 	for name, values := range shapes(t) {
-		text := render(t, "--values", values, "--set", "kms.enabled=true,kms.host=kms.kms:9999,kms.allowedHosts={a:1,b:2}", "--show-only", "templates/kms.yaml")
+		text := render(t, "--values", values, "--set", "kms.enabled=true,kms.host=kms.kms:9999,kms.allowedHosts={a:1,b:2},kms.requireTLS=true,kms.allowedPaths.tenant-acme={/,tasks}", "--show-only", "templates/kms.yaml")
 		rights := &Rights{}
 		require.NoError(t, rights.Read(text))
 		require.Len(t, rights.Everywhere, 1, name)
@@ -21,5 +21,5 @@ func TestThePartKMSReachesNoSecretClusterWideAndIsNeverPartOfAnother(t *testing.
 		require.NoError(t, err, out)
 	}
 	_, err := cluster.RenderChart(t.Context(), "--values", shapes(t)["large"], "--set", "kms.enabled=true")
-	require.ErrorContains(t, err, "kms.host is needed")
+	require.ErrorContains(t, err, "kms.host must be set")
 }

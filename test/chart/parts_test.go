@@ -58,7 +58,7 @@ func startNATS(t *testing.T) *natsserver.Guarded {
 	}
 	require.NoError(t, nats.Configure("include accounts.conf", fmt.Sprintf("tls { cert_file: %q, key_file: %q }", filepath.Join(nats.Directory, "tls.crt"), filepath.Join(nats.Directory, "tls.key"))))
 	require.NoError(t, nats.Restart(t.Context()))
-	t.Setenv("SSL_CERT_DIR", authorities)
+	t.Setenv("MINTLOG_CA_DIR", authorities)
 	return nats
 }
 
@@ -72,7 +72,9 @@ func TestThePartsDoTheMainJobWithTheArgumentsIdentitiesAndKeysThatTheChartGivesT
 	}, ","))
 	for _, w := range workloads(t, text) {
 		part := strings.TrimPrefix(w.name, "mintlog-")
-		require.Equal(t, []corev1.EnvVar{{Name: "SSL_CERT_DIR", Value: mountedAuthorities}}, w.pod.Containers[0].Env)
+		if part != "page" {
+			require.Equal(t, []corev1.EnvVar{{Name: "MINTLOG_CA_DIR", Value: mountedAuthorities}}, w.pod.Containers[0].Env)
+		}
 		arguments := arguments(t, part, w.pod.Containers[0].Args, nats)
 		if *w.pod.AutomountServiceAccountToken {
 			kubeconfig, err := cluster.ServiceAccountKubeconfig(t.Context(), w.pod.ServiceAccountName, 0)

@@ -24,11 +24,13 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 	rule := func(group, resources, verbs string) rbacv1.PolicyRule {
 		return rbacv1.PolicyRule{APIGroups: []string{group}, Resources: strings.Fields(resources), Verbs: strings.Fields(verbs)}
 	}
-	enrolments := rule("rbac.authorization.k8s.io", "rolebindings", "list watch")
-	enrolments.ResourceNames = []string{"mintlog-mint", "mintlog-accounts"}
-	f("mintlog-applications", rule("cozystack.io", "applicationdefinitions", "get list watch"), enrolments)
+	f("mintlog-applications", rule("cozystack.io", "applicationdefinitions", "get list watch"),
+		rule("rbac.authorization.k8s.io", "rolebindings", "list watch"), rule("mintlog.github.io", "accountsets", "list watch"))
+	f("mintlog-accounts-cluster", rule("rbac.authorization.k8s.io", "roles", "list watch"),
+		rule("mintlog.github.io", "accountsets", "get"), rule("mintlog.github.io", "accountsets/status", "patch"))
 	f("mintlog-mint", rule("", "secrets", "get list watch create update"), rule("helm.toolkit.fluxcd.io", "helmreleases", "list watch"),
-		rule("postgresql.cnpg.io", "clusters", "list watch"), rule("clickhouse.altinity.com", "clickhouseinstallations", "list watch"),
+		rule("postgresql.cnpg.io", "clusters", "list watch"), rule("postgresql.cnpg.io", "databaseroles", "list watch"),
+		rule("clickhouse.altinity.com", "clickhouseinstallations", "list watch"),
 		rule("k8s.mariadb.com", "users", "list watch"))
 	f("mintlog-mint-authorization", rule("authorization.k8s.io", "subjectaccessreviews", "create"))
 	f("mintlog-accounts",
@@ -53,7 +55,7 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 	require.Equal(t, map[string][]rbacv1.PolicyRule{
 		"mintlog-projector-seals":  {seals},
 		"mintlog-accounts-records": {rule("", "configmaps", "create"), kinds},
-		"mintlog-accounts-lease":   {lease},
+		"mintlog-accounts-lease":   {rule("coordination.k8s.io", "leases", "create"), lease},
 		"mintlog-accounts-events":  {rule("", "events", "create patch")}, // on what has no namespace
 	}, inOwn)
 }
