@@ -32,7 +32,7 @@ spec:
     format: {name: %[5]s} # stored as %[6]s
     accounts:
       - {kind: ValuesMap, path: %[4]s} # each key is a login, as in {"%[4]s": {"app": {}}}
-    # Does no operator of the engine read Secrets? Then the chart finds the stored password in its values:
+    # If the engine's operator reads no Secrets, pass the stored password through the chart's values:
     # valuesPath: _passwords.{username}
 `
 
@@ -45,10 +45,9 @@ func definitionsInitCommand() *cobra.Command {
 	var users, as string
 	c := &cobra.Command{
 		Use:   "init KIND",
-		Short: "Print a definition to start from",
-		Long: `init prints an ApplicationDefinition for a new kind of applications whose users
-get their passwords from mintlog. It is complete: change what your kind has
-otherwise, check it with "mintlog definitions check", and apply it.`,
+		Short: "Print a starter ApplicationDefinition",
+		Long: `init prints a complete ApplicationDefinition for a new application kind. Adjust
+it, validate it with "mintlog definitions check", and apply it.`,
 		Example: `  mintlog definitions init MailRelay --users senders --format bcrypt > mailrelay.yaml
   mintlog definitions check mailrelay.yaml`,
 		Args: cobra.ExactArgs(1),

@@ -59,7 +59,7 @@ func TestACheckOfAnApplicationTakesItsNames(t *testing.T) {
 	out, err = runDefinitions(t, "", filepath.Join(definitionsData, "kinds.yaml"), "--release", strings.Repeat("x", 64))
 	require.Error(t, err, "a name that makes no Secret name")
 	assert.Contains(t, out, "a part of its Secret's name has 64 characters")
-	assert.Contains(t, out, "the expression asks for a field that is absent from the values, at 1:5")
+	assert.Contains(t, out, "the expression reads a field that is absent from the values, at 1:5")
 }
 
 func TestACheckFailsExactlyWhenSomethingIsWrongWithADefinition(t *testing.T) {
@@ -180,7 +180,7 @@ func TestACheckOfAClusterLooksAtAllItsDefinitionsAndApplications(t *testing.T) {
 	require.EqualError(t, err, "problems found: 3")
 	assert.Regexp(t, `Redis\s+redis\s+<none>\s+no spec.credentials`, out)
 	assert.Regexp(t, `Wiki\s+wiki\s+<none>\s+not served: spec.credentials.format.name: Unsupported value: "rot13"`, out)
-	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-broken\s+<none>\s+<none>\s+<none>\s+<none>\s+the accounts are not known: spec.credentials.accounts\[0\]: the value at users is no map`, out)
+	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-broken\s+<none>\s+<none>\s+<none>\s+<none>\s+the accounts are not known: spec.credentials.accounts\[0\]: the value at users must be a map`, out)
 	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-orders\s+app\s+app\s+postgres-orders.app.account\s+<none>\s+served`, out)
 	assert.Regexp(t, `Postgres\s+tenant-acme\s+postgres-orders\s+Bob.Smith\s+Bob.Smith\s+<none>\s+<none>\s+refused: .*the Secret of its name holds another username`, out)
 	assert.Regexp(t, `Postgres\s+tenant-elsewhere\s+postgres-orders\s+app\s+app\s+postgres-orders.app.account\s+<none>\s+served`, out)

@@ -44,7 +44,7 @@ func (f *mintFlags) applyVerbosity() error {
 
 func (f *checkFlags) bindDeprecated(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.askWebhooks, "ask-webhooks", false, "call the webhooks of sources and formats")
-	deprecateFlags(flags, "test webhooks with kubectl credentials mint --dry-run instead", "ask-webhooks")
+	deprecateFlags(flags, "test webhooks with kubectl credentials mint --dry-run=server instead", "ask-webhooks")
 	flags.StringVar(&f.namespace, "namespace", "tenant-example", "namespace of the application, as sent to webhooks")
 	deprecateFlags(flags, "it matters only with --ask-webhooks", "namespace")
 }

@@ -104,7 +104,7 @@ func (f *mintFlags) witness(log credential.Receptions) (*credential.Witness, err
 	case f.attribution == eventual:
 		return nil, nil
 	case log == nil:
-		return nil, fmt.Errorf("--attribution=%s: it needs --nats, for the audit log comes from there", f.attribution)
+		return nil, fmt.Errorf("--attribution=%s requires --nats, which delivers the audit events", f.attribution)
 	}
 	return &credential.Witness{Log: log, Patience: patience, Impersonated: f.attribution == exceptImpersonated}, nil
 }

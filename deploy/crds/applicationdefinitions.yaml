@@ -1,11 +1,10 @@
-# ApplicationDefinition with the block spec.credentials, for clusters without Cozystack. Where Cozystack is installed
-# its own definition has the rest, and needs only the property spec.credentials from here: without it the API server
-# would prune the block.
+# ApplicationDefinition with spec.credentials, for clusters without Cozystack. On Cozystack, add that property to the
+# existing CRD with applicationdefinitions.patch.json; otherwise the API server prunes it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: applicationdefinitions.cozystack.io
-  # With it went every object of its kind, and with the applications every account Secret: Helm leaves it.
+  # Deleting this CRD deletes every definition, so Helm keeps it.
   annotations: {helm.sh/resource-policy: keep}
 spec:
   group: cozystack.io
@@ -92,9 +91,9 @@ spec:
                 credentials:
                   type: object
                   description: >-
-                    Which accounts an application of this kind has, and how their passwords are stored. A block that
-                    mintlog does not understand in full makes the kind unserved: the credentials API names the field.
-                    "mintlog definitions check" says the same before the block is applied.
+                    The accounts that an application of this kind has, and how their passwords are stored. If any field is
+                    invalid or unknown, the kind is not served and the credentials API names the field. Validate it with
+                    "mintlog definitions check".
                   # A field that this version does not know is kept: mintlog then does not serve the kind, and says
                   # which field it is. Pruned, it would be a setting that silently does nothing.
                   x-kubernetes-preserve-unknown-fields: true
@@ -107,40 +106,41 @@ spec:
                         name:
                           type: string
                           description: >-
-                            apr1 (htpasswd, nginx auth_basic), bcrypt, mysql-native (MariaDB), plaintext (for engines
-                            that take nothing else), scram-sha-256 (PostgreSQL) or sha256 (ClickHouse). Of a webhook:
-                            a name of its own, which the credential shows.
+                            apr1 (htpasswd, nginx auth_basic), bcrypt, mysql-native (MariaDB), plaintext (for engines that
+                            accept no hash), scram-sha-256 (PostgreSQL) or sha256 (ClickHouse). A webhook format uses any
+                            other name, which the credential shows.
                         kind:
                           type: string
                           description: BuiltIn (the default) or Webhook.
                         parameters:
                           type: object
-                          description: What a built-in format can be told.
+                          description: >-
+                            Parameters of a built-in format.
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
                             iterations:
                               type: integer
                               description: >-
-                                scram-sha-256: rounds of PBKDF2, 4096 (the default, and PostgreSQL's) to 600000. The
-                                client does as many at each login.
+                                scram-sha-256: PBKDF2 iterations, 4096 (the default, as in PostgreSQL) to 600000. Clients
+                                repeat them at every login.
                             cost:
                               type: integer
                               description: >-
-                                bcrypt: the binary logarithm of its rounds, 4 to 14; default 10. The engine does as many
-                                for each password it checks, which nginx does for each request.
+                                bcrypt: the cost factor, 4 to 14; default 10. The engine pays it for every password check,
+                                which nginx does on every request.
                         webhook: &webhook
                           type: object
                           description: >-
-                            Who answers. A webhook of a format is sent each new password in plaintext and says how to
-                            store it: it is inside the trust boundary, like mintlog itself, and whoever can change it, or
-                            this definition, can read every password of this kind from then on. If it fails, nothing is
-                            written. A webhook of a source is sent the application's values, and never a password that
-                            mintlog made.
+                            The webhook to call. A format webhook is sent each new password in plaintext and returns its
+                            stored form. It is inside the trust boundary: anyone who can change it, or this definition, can
+                            read all later passwords of this kind. If it fails, nothing is written. A source webhook is sent
+                            the application's values, and never a minted password.
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
                             clientConfig:
                               type: object
-                              description: Where it is, by url or by service, and whom to believe.
+                              description: >-
+                                How to connect to the webhook. Set either url or service.
                               x-kubernetes-preserve-unknown-fields: true
                               properties:
                                 url:
@@ -170,18 +170,19 @@ spec:
                                   type: string
                                   format: byte
                                   description: >-
-                                    The authorities that may have signed the certificate, PEM in base64. Without it,
-                                    those of mintlog's container.
+                                    Base64-encoded PEM bundle of the CAs that verify the certificate. Defaults to the CAs of
+                                    mintlog's container.
                             timeoutSeconds:
                               type: integer
-                              description: How long an answer may take, 1 to 10 seconds; default 5. It is asked once.
+                              description: >-
+                                Request timeout, 1 to 10 seconds; default 5. Requests are not retried.
                     accounts:
                       type: array
                       description: >-
-                        The sources of accounts; their union counts. What two sources declare by one name and username
-                        is one account. They are asked when an application changes and when an account is minted, never
-                        on a read. Where one of them fails, or together they yield more than 4096 accounts for an
-                        application, nothing is created or removed, and nothing minted.
+                        The sources of accounts. An application has their union, and entries with the same name and username
+                        are one account. Sources see the values with the defaults of openAPISchema, and are evaluated when
+                        an application changes or an account is minted. If one fails, or they yield more than 4096 accounts,
+                        nothing is created, deleted or minted.
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
@@ -192,17 +193,16 @@ spec:
                           path:
                             type: string
                             description: >-
-                              ValuesMap and ValuesList: where in the values the map or list stands, names joined by dots.
-                              The keys of a map are accounts. Where it is absent, there are none. A map and a list may
-                              have one path, for a kind that goes from one to the other.
+                              ValuesMap and ValuesList: the dotted path of the map or list in the values. Each key of a map
+                              is an account. An absent value yields no accounts. A map and a list source can share a path
+                              while a kind moves from one to the other.
                           nameField:
                             type: string
                             description: "ValuesList: the field of each element that holds the account's name."
                           usernameField:
                             type: string
                             description: >-
-                              ValuesList: the field of each element that holds the login. Where it is absent or this is
-                              not set, the login is the name.
+                              ValuesList: the field of each element that holds the login. The login defaults to the name.
                           name:
                             type: string
                             description: "Static: the account's name."
@@ -212,39 +212,40 @@ spec:
                           when:
                             type: string
                             description: >-
-                              Static: where in the values a boolean stands, names joined by dots. The account is there
-                              where it is true; without this, always.
+                              Static: the dotted path of a boolean in the values. If set, the account exists only while it
+                              is true.
                           owner:
                             type: string
                             description: >-
-                              Static: "platform" for an account that is left alone: no Secret, no credential, no mint.
+                              Static: "platform" reserves the account. It gets no Secret or credential, and cannot be
+                              minted.
                           expression:
                             type: string
                             description: >-
-                              Expression: CEL over spec, the values, with CEL's libraries for strings, lists, optional
-                              values and loops of two variables. It yields a list of at most 4096 maps with name and, if
-                              wanted, username and owner. Values that can be absent are asked for by has(spec.x) or
-                              spec.?x.orValue([]). What it touches of the values are maps and lists of at most 4096
-                              elements and strings of at most 253 bytes. It takes 5 s at most, and holds at most 5 of optMap
-                              and optFlatMap.
+                              Expression: CEL over spec, the values, with the libraries for strings, lists, optional values
+                              and two-variable comprehensions. It must yield a list of at most 4096 maps with name and,
+                              optionally, username and owner. Use has(spec.x) or spec.?x.orValue([]) for values that can be
+                              absent. It can read maps and lists of up to 4096 elements and strings of up to 1000 bytes, run
+                              for 5 s, and use optMap and optFlatMap 5 times.
                           webhook: *webhook
                     secretLabels:
                       type: object
-                      description: Labels that the engine's operator wants on an account Secret.
+                      description: >-
+                        Additional labels for account Secrets, such as those that the engine's operator requires.
                       additionalProperties: {type: string}
                     valuesPath:
                       type: string
                       description: >-
-                        Where the password, as it is stored, goes in the values, for engines whose operator reads no
-                        Secret: names joined by dots, with {username} or {account} where accounts differ ({account} is
-                        the account's part in the name of its Secret). The first name begins with "_", for tenants may
-                        write all other values, and has neither; each other name has at most one of them.
+                        The dotted path in the values that receives the stored password, for operators that read no Secret.
+                        Each name after the first can contain either {username} or {account}, the normalized account name.
+                        The first must begin with "_", because tenants can write all other values. AccountSets cannot use
+                        such a kind.
                     status:
                       type: object
                       description: >-
-                        Whom to ask whether the engine has applied a password: an object of the engine's operator. Without
-                        it nobody can say. It is watched only while somebody reads credentials, and mintlog needs the right
-                        to (the chart's value engines).
+                        The operator's object that reports whether the engine has applied a password. It is watched only
+                        while credentials are being read, and its resource must be in the chart value engines. If unset, the
+                        state is Unknown.
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
                         kind:
@@ -255,7 +256,8 @@ spec:
                           description: "BuiltIn: clickhouse (Altinity's operator), cloudnative-pg, cloudnative-pg-role or mariadb (mariadb-operator)."
                         object:
                           type: object
-                          description: "Expression: the object, in the application's namespace. It is no Secret and no ConfigMap."
+                          description: >-
+                            Expression: the object, in the application's namespace. It must not be a Secret or ConfigMap.
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
                             group:
@@ -270,20 +272,19 @@ spec:
                             name:
                               type: string
                               description: >-
-                                The object's name, with {release} for the HelmRelease's name and {account} for the account's
-                                part in the name of its Secret.
+                                The object's name. {release} is the name of the HelmRelease or AccountSet, and {account} is
+                                the normalized account name.
                         keep:
                           type: array
                           description: >-
-                            Expression: where in the object stands what the expression reads, names joined by dots. Nothing
-                            else is kept in memory.
+                            Expression: the dotted paths of the fields that the expression reads. Only these are cached.
                           items: {type: string}
                         expression:
                           type: string
                           description: >-
-                            Expression: CEL that yields Applied, Pending, Failed or Unknown. It has it, what is kept of the
-                            object; username, the login; includes(version), whether a version of the account Secret holds
-                            the newest password; and isStored(text), whether a text is its stored form.
+                            Expression: CEL that yields Applied, Pending, Failed or Unknown. "it" holds the kept fields, and
+                            "username" is the login. includes(version) reports whether a resource version of the account
+                            Secret contains the current password, and isStored(text) whether a text is its stored form.
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true

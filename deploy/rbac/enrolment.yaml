@@ -1,6 +1,6 @@
-# Enrols a namespace, so that its applications get accounts:
+# Enrolls a namespace, so that its applications get accounts:
 #   kubectl apply --namespace tenant-acme --filename deploy/rbac/enrolment.yaml
-# Deleting the two takes the enrolment back.
+# "mintlog unenroll" reverses it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: mintlog-mint}

@@ -1,5 +1,5 @@
-# The identities of mintlog's parts and what they may do everywhere. Nothing here reaches a Secret or a HelmRelease, whose
-# values may hold passwords: both are granted namespace by namespace (enrolment.yaml).
+# The ServiceAccounts of mintlog's components and their permissions. Access to Secrets and HelmReleases, whose values can
+# hold passwords, is granted only per namespace (enrolment.yaml).
 apiVersion: v1
 kind: Namespace
 metadata: {name: mintlog}
@@ -12,22 +12,22 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {name: accounts, namespace: mintlog}
 ---
-# Holds what the accounts role grants it, get and patch on account Secrets by name, and the ConfigMap mintlog-seals.
+# The accounts controller grants it get and patch on account Secrets by name. It also updates the mintlog-seals ConfigMap.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: projector, namespace: mintlog}
 ---
-# Holds nothing in Kubernetes.
+# Has no Kubernetes permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: ingest, namespace: mintlog}
 ---
-# Holds nothing in Kubernetes.
+# Has no Kubernetes permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: archiver, namespace: mintlog}
 ---
-# Holds nothing in Kubernetes.
+# Has no Kubernetes permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: streams, namespace: mintlog}
@@ -118,7 +118,7 @@ metadata: {name: mintlog-accounts-records, namespace: mintlog}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-accounts-records}
 subjects: [{kind: ServiceAccount, name: accounts, namespace: mintlog}]
 ---
-# Events on ApplicationDefinitions, which say why a kind is not served: those on what has no namespace stand in this one.
+# Events on ApplicationDefinitions, which say why a kind is not served. Events on cluster-scoped objects go to "default".
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: mintlog-accounts-events, namespace: default}
@@ -157,8 +157,8 @@ metadata: {name: mintlog-accounts-lease, namespace: mintlog}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-accounts-lease}
 subjects: [{kind: ServiceAccount, name: accounts, namespace: mintlog}]
 ---
-# The newest signatures of what went into VictoriaLogs, and the public keys: "mintlog verify" misses what they know of. The
-# archiver, which signs, cannot change them.
+# The latest archive seals and the public keys, against which "mintlog verify" detects missing rows. The archiver, which
+# signs, cannot change them. The ConfigMap survives an uninstall.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -195,7 +195,7 @@ rules:
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
     verbs: [list, watch]
-  # Whether an engine has applied a password. The chart's value engines takes the place of these.
+  # Whether an engine has applied a password. The chart value engines replaces these rules.
   - apiGroups: [postgresql.cnpg.io]
     resources: [clusters]
     verbs: [list, watch]

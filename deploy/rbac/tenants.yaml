@@ -1,4 +1,4 @@
-# What tenants may do with credentials. Cozystack's tenant roles collect these by label; none of theirs is edited.
+# Tenant permissions on credentials. Cozystack's tenant roles aggregate them by label.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -24,10 +24,10 @@ func Segment(account string) (string, error) {
 	}, strings.ToLower(account))
 	segment := strings.Trim(replaced, "-")
 	if segment == "" {
-		return "", errors.New("its name has no letter and no digit, so nothing is left to name a Secret with")
+		return "", errors.New("its name must contain a letter or a digit")
 	}
 	if len(segment) > maxSegment {
-		return "", fmt.Errorf("its name makes a part of %d characters in its Secret's name, more than the %d that are allowed", len(segment), maxSegment)
+		return "", fmt.Errorf("its name has %d characters, and must have at most %d", len(segment), maxSegment)
 	}
 	return segment, nil
 }
@@ -37,7 +37,7 @@ func Segment(account string) (string, error) {
 func Name(release, segment string) (string, error) {
 	name := release + "." + segment + event.AccountSecretSuffix
 	if problems := validation.IsDNS1123Subdomain(name); len(problems) > 0 {
-		return "", fmt.Errorf("its Secret would be named with %d characters, and %s", len(name), problems[0])
+		return "", fmt.Errorf("its Secret's name would have %d characters, and %s", len(name), problems[0])
 	}
 	for part := range strings.SplitSeq(name, ".") {
 		if len(part) > maxSegment {

@@ -65,7 +65,7 @@ func (c *Controller) reconcileApplication(ctx context.Context, release *informer
 	}
 	firstSeen, recorded := c.firstSeen.Load(release.Kind)
 	if !recorded {
-		return fmt.Errorf("the first sight of its kind is not recorded: %w", errNotYet)
+		return fmt.Errorf("its kind is not recorded in the mintlog-kinds ConfigMap: %w", errNotYet)
 	}
 	if d.Block.CallsWebhooks() { // one that hangs delays its own kind alone
 		places, _ := c.asking.LoadOrStore(release.Kind, semaphore.NewWeighted(int64(max(1, c.Workers/8))))

@@ -181,7 +181,7 @@ func (c *Controller) next(ctx context.Context) bool {
 		return true
 	}
 	if result(err) == "error" {
-		c.Log.Warn("accounts are not in step; trying again", "object", key, "error", err)
+		c.Log.Warn("reconciliation failed; retrying", "object", key, "error", err)
 	}
 	c.queue.AddRateLimited(key)
 	return true

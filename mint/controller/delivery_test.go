@@ -285,7 +285,7 @@ func TestTheManagersOfTheFieldAreNamedAndNotOurselves(t *testing.T) {
 	text := takenAway([]string{"a", "b", "c", "d", "e", "f", "g"}, managersOf(u)).message
 	assert.Contains(t, text, `managed by ["applier" "cozystack-controller"]`)
 	assert.Contains(t, text, "a, b, c, d, e and 2 more")
-	assert.Contains(t, takenAway([]string{"a"}, nil).message, "whom its managedFields do not name")
+	assert.Contains(t, takenAway([]string{"a"}, nil).message, "and managedFields does not identify it")
 }
 
 func TestAnAccountSecretThatARestoreBroughtBackBeforeItsHelmReleaseIsTakenForItsOwn(t *testing.T) {

@@ -53,25 +53,25 @@ const (
 type problem struct{ reason, message string }
 
 func foreignSecret(name string) problem {
-	return problem{reasonForeignSecret, fmt.Sprintf("the Secret %s is not this application's account Secret and is left alone: its account is not served before it goes", name)}
+	return problem{reasonForeignSecret, fmt.Sprintf("the Secret %s does not belong to this application: the account is not served until that Secret is deleted", name)}
 }
 
 func foreignRole(name string) problem {
-	return problem{reasonForeignRole, fmt.Sprintf("the Role %s is not this application's, or not as mintlog wrote it, and is left alone: "+
+	return problem{reasonForeignRole, fmt.Sprintf("the Role %s does not belong to this application or was modified: "+
 		"accounts are minted but not seeded, and their histories stay Unattributed, until it is removed with every RoleBinding to it", name)}
 }
 
 func grantRefused(name string, why error) problem {
-	return problem{reasonGrantRefused, fmt.Sprintf("the Role %s is not written: %v, mostly because the application has too many accounts; "+
+	return problem{reasonGrantRefused, fmt.Sprintf("the Role %s cannot be written: %v, usually because the application has too many accounts; "+
 		"they are minted but not seeded, and their histories stay Unattributed", name, why)}
 }
 
 func formatFailed(account string, err error) problem {
-	return problem{reasonFormatFailed, fmt.Sprintf("the account %q has no password yet, for none could be stored: %v", account, err)}
+	return problem{reasonFormatFailed, fmt.Sprintf("the account %q has no Secret yet because its format failed: %v", account, err)}
 }
 
 func tooMany(count, perApplication, perNamespace int) problem {
-	return problem{reasonTooMany, fmt.Sprintf("%d accounts get no Secret: an application may have %d, and a namespace %d", count, perApplication, perNamespace)}
+	return problem{reasonTooMany, fmt.Sprintf("%d accounts get no Secret: the limit is %d per application and %d per namespace", count, perApplication, perNamespace)}
 }
 
 func toBeRemoved(secret *corev1.Secret, at time.Time) problem {
@@ -80,13 +80,13 @@ func toBeRemoved(secret *corev1.Secret, at time.Time) problem {
 }
 
 func notSaid(path string) problem {
-	return problem{reasonUndeclared, fmt.Sprintf("no account is declared any more, but the values do not say that there is none: all accounts stay. "+
-		"If they are to go, set %s to what is empty, such as {}", path)}
+	return problem{reasonUndeclared, fmt.Sprintf("the field that declares accounts is missing or null, so all accounts are kept. "+
+		"To delete them, set %s to an empty value, such as {}", path)}
 }
 
 func keptByChart(account, secret string) problem {
 	return problem{reasonKeptByChart, fmt.Sprintf("the chart keeps a password of its own for the account %q in the Secret %s: "+
-		"the application uses that one, and a minted one does not reach it, until its chart takes passwords from account Secrets", account, secret)}
+		"minted passwords have no effect until the chart reads the account Secrets", account, secret)}
 }
 
 // valuesProblem is why a stored form does not reach the application.
@@ -105,11 +105,11 @@ func takenAway(secrets, managers []string) problem {
 	if more := len(secrets) - namedInEvent; more > 0 {
 		named += fmt.Sprintf(" and %d more", more)
 	}
-	who := "whom its managedFields do not name"
+	who := "and managedFields does not identify it"
 	if len(managers) > 0 {
 		who = fmt.Sprintf("and the field is managed by %q", managers)
 	}
-	return problem{reasonTakenAway, fmt.Sprintf("somebody takes the entries of %s out of spec.valuesFrom, %s: they were put back %d times within an hour and are left out for now; "+
+	return problem{reasonTakenAway, fmt.Sprintf("another client removes the entries of %s from spec.valuesFrom, %s: restoring them is paused after %d times in one hour; "+
 		"new passwords do not reach the application meanwhile", named, who, putBacks)}
 }
 
@@ -121,7 +121,7 @@ func on(release *informers.Release) *corev1.ObjectReference {
 // tellOfDefinition says why no application of a kind can have a password.
 func (c *Controller) tellOfDefinition(d *informers.Definition) {
 	definition := &corev1.ObjectReference{APIVersion: informers.DefinitionResource.GroupVersion().String(), Kind: "ApplicationDefinition", Name: d.Name, UID: d.UID}
-	c.events.Event(definition, corev1.EventTypeWarning, reasonNotServed, "mintlog makes no passwords for this kind: "+d.Err.Error())
+	c.events.Event(definition, corev1.EventTypeWarning, reasonNotServed, "mintlog does not serve this kind: "+d.Err.Error())
 }
 
 // tell tells of each problem by an Event, once until it has gone and come back.
@@ -147,7 +147,7 @@ func (c *Controller) tellOfFound(o observed, now record) {
 		return
 	}
 	c.events.Eventf(on(o.release), corev1.EventTypeNormal, reasonNotSeeded,
-		"%d logins keep the passwords that they have, and get a Secret with their first mint: the application was created at %s, before accounts of its kind were first seen at %s. "+
+		"%d logins keep their existing passwords and get a Secret with their first mint: the application was created at %s, before accounts of its kind were first seen at %s. "+
 			"If it is newer than that, the clocks of your kube-apiservers differ",
 		len(now.found), o.release.CreationTimestamp.UTC().Format(time.RFC3339), o.firstSeen.UTC().Format(time.RFC3339))
 }
@@ -187,7 +187,7 @@ func (c *Controller) tellOfOperation(ctx context.Context, secret *corev1.Secret,
 	name, segment, _ := accountsecret.Split(secret.Name)
 	release, ok := c.Cluster.Release(secret.Namespace, name)
 	if !ok || !release.Identity().Owns(secret) {
-		return fmt.Errorf("the HelmRelease is not known: %w", errNotYet)
+		return fmt.Errorf("the application is not in the cache: %w", errNotYet)
 	}
 	at := metav1.NewTime(entry.At)
 	_, err := c.Client.CoreV1().Events(release.Namespace).Create(ctx, &corev1.Event{
@@ -198,7 +198,7 @@ func (c *Controller) tellOfOperation(ctx context.Context, secret *corev1.Secret,
 		Source: corev1.EventSource{Component: eventSource}, ReportingController: eventSource,
 	}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("tell of a changed password by an Event: %w", err)
+		return fmt.Errorf("create the PasswordChanged Event: %w", err)
 	}
 	return nil
 }

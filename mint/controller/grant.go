@@ -106,7 +106,7 @@ func (c *Controller) applicationGone(ctx context.Context, name types.NamespacedN
 	case err == nil:
 		return nil // it is there still, and has lost the labels of an application
 	case !apierrors.IsNotFound(err):
-		return fmt.Errorf("look whether an application is gone: %w", quiet(err))
+		return fmt.Errorf("check whether the application was deleted: %w", quiet(err))
 	}
 	return c.removeGrant(ctx, g)
 }
@@ -133,7 +133,7 @@ func (c *Controller) removed(object string, err error) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("take a grant back: %w", raced(err))
+		return fmt.Errorf("delete the grant: %w", raced(err))
 	}
 	c.metrics.wrote(object, "delete")
 	return nil
@@ -242,7 +242,7 @@ func (c *Controller) bind(ctx context.Context, release *informers.Release, is *r
 // raced tells that a write came too late for another's.
 func raced(err error) error {
 	if apierrors.IsAlreadyExists(err) || apierrors.IsConflict(err) {
-		return fmt.Errorf("another has just written it: %w", errNotYet)
+		return fmt.Errorf("it was modified concurrently: %w", errNotYet)
 	}
 	return err
 }

@@ -82,7 +82,7 @@ func (c *Controller) see(ctx context.Context, kind string, record map[string]str
 		return err
 	}
 	record[kind] = now.Format(time.RFC3339)
-	c.Log.Info("a kind's block is seen for the first time", "kind", kind, "definition", d.Name)
+	c.Log.Info("serving a new kind", "kind", kind, "definition", d.Name)
 	return nil
 }
 
@@ -92,7 +92,7 @@ func (c *Controller) serverTime(ctx context.Context) (time.Time, error) {
 	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: KindsRecord + "-clock-"}}
 	answer, err := c.Client.CoreV1().ConfigMaps(c.Namespace).Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	if err == nil && answer.CreationTimestamp.IsZero() {
-		err = errors.New("it did not say")
+		err = errors.New("the response has no creationTimestamp")
 	}
 	if err != nil {
 		return time.Time{}, fmt.Errorf("ask the API server for its time: %w", err)

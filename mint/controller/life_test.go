@@ -163,7 +163,7 @@ func TestAnAccountWhoseFormatsWebhookFailsIsSeededWhenItAnswers(t *testing.T) {
 	install(t, ns, "Formatted", "app")
 	wait.True(t, func() bool { return len(events(t, ns, "FormatFailed")) == 1 }, "an Event")
 	wait.True(t, func() bool { return len(hook.Asked()) >= 3 }, "it is asked again")
-	assert.Contains(t, events(t, ns, "FormatFailed")[0].Message, `the account "app" has no password yet, for none could be stored: `)
+	assert.Contains(t, events(t, ns, "FormatFailed")[0].Message, `the account "app" has no Secret yet because its format failed: `)
 	assert.Len(t, events(t, ns, "FormatFailed"), 1)
 	assert.Nil(t, secret(t, ns, "formatted-orders.app.account"))
 	assert.Equal(t, []string{"formatted-orders.app.account"}, granted(t, ns, "formatted-orders"), "for a mint")

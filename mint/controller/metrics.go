@@ -23,26 +23,26 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	return &metrics{
 		reconciles: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_accounts_reconciles_total",
-			Help: "Times that an application or the kinds were looked at, by result: ok, waiting, reported (a source or a format failed), error.",
+			Help: "Reconciliations, by result: ok, waiting, reported (a source or a format failed), error.",
 		}, []string{"result"}),
 		duration: auto.NewHistogram(prometheus.HistogramOpts{
 			Name:    "mintlog_accounts_reconcile_duration_seconds",
-			Help:    "How long looking at one application or at the kinds took.",
+			Help:    "Duration of one reconciliation.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 14),
 		}),
 		writes: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_accounts_writes_total",
-			Help: "Writes that were done, by object (secret, role, rolebinding, configmap, helmrelease, accountset) and verb (create, write, repair, delete, put back).",
+			Help: "Successful writes, by object (secret, role, rolebinding, configmap, helmrelease, accountset) and verb (create, write, repair, delete, put back).",
 		}, []string{"object", "verb"}),
 		problems: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_accounts_problems_total",
-			Help: "Problems of applications that came up, each counted once until it has gone and come back, by reason.",
+			Help: "Application problems, counted when they first appear, by reason.",
 		}, []string{"reason"}),
 		failing: auto.NewGauge(prometheus.GaugeOpts{
 			Name: "mintlog_accounts_failing", Help: "Objects whose latest reconciliation failed and is being retried.",
 		}),
 		open: auto.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "mintlog_accounts_open_problems", Help: "Problems that applications have now, by reason.",
+			Name: "mintlog_accounts_open_problems", Help: "Current application problems, by reason.",
 		}, []string{"reason"}),
 	}
 }

@@ -57,7 +57,7 @@ func decide(ctx context.Context, o observed, webhooks definition.Webhooks) plan 
 	accounts, refused, err := o.release.Accounts(ctx, o.block, webhooks, secrets.Username)
 	if err != nil {
 		return plan{unknown: err, record: o.record, problems: []problem{{reasonSourceFailed,
-			fmt.Sprintf("which accounts there are is not known, and nothing is created or removed: %v", err)}}}
+			fmt.Sprintf("cannot determine the accounts, so nothing is created or removed: %v", err)}}}
 	}
 	unsaid := o.unsaid(accounts, refused, secrets)
 	p := plan{accounts: accounts, record: o.newRecord(accounts, refused, unsaid != "")}

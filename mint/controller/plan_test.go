@@ -222,7 +222,7 @@ func TestValuesThatAreAbsentForAMomentRemoveNothing(t *testing.T) {
 		assert.Equal(t, append([]string{}, want...), namesOf(p.remove))
 		if len(want) == 0 {
 			require.Equal(t, []string{reasonUndeclared}, reasons(p))
-			assert.Contains(t, p.problems[0].message, "set users to what is empty, such as {}")
+			assert.Contains(t, p.problems[0].message, "set users to an empty value, such as {}")
 		}
 	}
 	f(nil)

@@ -83,13 +83,13 @@ func (c *Controller) noteCharts(ctx context.Context, o observed, p *plan) error 
 }
 
 // errForeign is what seeding comes to where another's Secret has the name. Without our label no watch tells when it goes.
-var errForeign = fmt.Errorf("the Secret of that name is no account Secret: %w", errNotYet)
+var errForeign = fmt.Errorf("the Secret of that name is not an account Secret: %w", errNotYet)
 
 // seed creates the account Secret of a new account, with the stored form of a password that nobody sees.
 func (c *Controller) seed(ctx context.Context, o observed, account definition.Account) (*corev1.Secret, error) {
 	secret, err := c.newSecret(ctx, o, account)
 	if err != nil {
-		return nil, fmt.Errorf("make the account Secret %s: %w", account.SecretName, err)
+		return nil, fmt.Errorf("build the account Secret %s: %w", account.SecretName, err)
 	}
 	client := c.Client.CoreV1().Secrets(secret.Namespace)
 	is, err := client.Create(ctx, secret, metav1.CreateOptions{})
@@ -104,7 +104,7 @@ func (c *Controller) seed(ctx context.Context, o observed, account definition.Ac
 	if err == nil && is.Labels[accountsecret.Label] != "true" {
 		return nil, errForeign // and the cache will never have it
 	}
-	return nil, fmt.Errorf("the account Secret %s has just come or gone: %w", account.SecretName, errNotYet)
+	return nil, fmt.Errorf("the account Secret %s was created or deleted concurrently: %w", account.SecretName, errNotYet)
 }
 
 func (c *Controller) newSecret(ctx context.Context, o observed, account definition.Account) (*corev1.Secret, error) {
@@ -214,10 +214,10 @@ func (c *Controller) removeOne(ctx context.Context, release *informers.Release, 
 // quiet is an error of a request about a Secret without the words of the API server, which may quote what is stored.
 func quiet(err error) error {
 	if reason := apierrors.ReasonForError(err); reason != metav1.StatusReasonUnknown {
-		return fmt.Errorf("the API server answered %s", reason)
+		return fmt.Errorf("the API server returned %s", reason)
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return errors.New("the API server did not answer in time")
+		return errors.New("the API server timed out")
 	}
 	return errors.New("the API server could not be reached, or refused without a reason")
 }

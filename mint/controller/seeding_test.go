@@ -139,7 +139,7 @@ func TestAnApplicationWithMoreLoginsThanItsRecordHoldsIsReportedAndNobodyIsLocke
 	serveSince(t, "Huge", users, time.Now().Add(time.Hour))
 	wait.True(t, func() bool { return len(events(t, ns, "GrantRefused")) == 1 }, "an Event")
 	assert.Contains(t, events(t, ns, "GrantRefused")[0].Message,
-		"the Role credentials-huge-orders is not written: the API server answered Invalid, mostly because the application has too many accounts")
+		"the Role credentials-huge-orders cannot be written: the API server returned Invalid, usually because the application has too many accounts")
 	wait.True(t, func() bool { return r.reconciled(t, "reported") >= 3 }, "it is tried again")
 	assert.Len(t, events(t, ns, "GrantRefused"), 1)
 	assert.Empty(t, stored(t, ns))
@@ -170,7 +170,7 @@ func TestACacheThatIsBehindSeedsNobodyWhoWasFoundSince(t *testing.T) {
 	r.stop()
 	require.NoError(t, admin().CoreV1().Secrets(ns).Delete(t.Context(), chart.Name, metav1.DeleteOptions{}))
 
-	require.ErrorContains(t, behind.Look(t.Context(), types.NamespacedName{Namespace: ns, Name: "returned-orders"}), "another has just written it")
+	require.ErrorContains(t, behind.Look(t.Context(), types.NamespacedName{Namespace: ns, Name: "returned-orders"}), "it was modified concurrently")
 	assert.Nil(t, secret(t, ns, "returned-orders.late.account"))
 }
 

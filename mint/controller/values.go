@@ -89,7 +89,7 @@ func (o observed) entryOf(a definition.Account, secret *corev1.Secret) (entry in
 		return informers.ValuesEntry{}, err.Error()
 	}
 	if secret != nil && !definition.Literal(string(secret.Data[corev1.BasicAuthPasswordKey])) {
-		return informers.ValuesEntry{}, fmt.Sprintf("the account %q: Flux would read its stored form as something else than a string", a.Name)
+		return informers.ValuesEntry{}, fmt.Sprintf("the account %q: Flux would read its stored form as a non-string value", a.Name)
 	}
 	return informers.ValuesEntry{Secret: a.SecretName, TargetPath: path}, ""
 }
@@ -173,7 +173,7 @@ func (c *Controller) planDelivery(ctx context.Context, o observed, p *plan, fore
 	p.problems = append(p.problems, problems...)
 	if added := func(e informers.ValuesEntry) bool { return !slices.ContainsFunc(is, sameSecret(e)) }; foreign && slices.ContainsFunc(want, added) {
 		want = slices.DeleteFunc(slices.Clone(want), added)
-		p.problems = append(p.problems, valuesProblem("what is put there could not be remembered in the Role "+enrolment.GrantPrefix+o.release.Name))
+		p.problems = append(p.problems, valuesProblem("the entries cannot be recorded in the Role "+enrolment.GrantPrefix+o.release.Name))
 	}
 	known := o.record.values
 	known.Put = slices.DeleteFunc(slices.Clone(known.Put), func(secret string) bool { // its seeding failed: nobody took the entry away
@@ -224,7 +224,7 @@ func (c *Controller) deliver(ctx context.Context, o observed, p *plan, d deliver
 	switch {
 	case err == nil && d.putBack:
 		c.metrics.wrote("helmrelease", "put back")
-		c.Log.Info("entries in spec.valuesFrom were taken away; they are put back",
+		c.Log.Info("restored entries that were removed from spec.valuesFrom",
 			"namespace", o.release.Namespace, "release", o.release.Name, "by", managersOf(d.live))
 		return nil
 	case err == nil:

@@ -241,7 +241,7 @@ func TestEntriesThatAnotherTakesAwayArePutBackAFewTimesAndThenTheFieldsManagerIs
 	}
 	reset(t, ns, release)
 	wait.True(t, func() bool { return len(events(t, ns, "ValuesTakenAway")) == 1 }, "an Event")
-	assert.Contains(t, events(t, ns, "ValuesTakenAway")[0].Message, `the entries of fought-orders.app.account out of spec.valuesFrom, and the field is managed by ["cozystack-controller"]`)
+	assert.Contains(t, events(t, ns, "ValuesTakenAway")[0].Message, `the entries of fought-orders.app.account from spec.valuesFrom, and the field is managed by ["cozystack-controller"]`)
 	assert.Equal(t, 1.0, r.counted(t, "mintlog_accounts_problems_total"))
 
 	r.stop()

@@ -53,15 +53,15 @@ func newMinter(o Options) *minter {
 	return &minter{
 		Options: o, evaluated: lru.New(cachedApplications),
 		total: auto.NewCounterVec(prometheus.CounterOpts{
-			Name: "mintlog_operations_total", Help: "Requested operations by answer; a dry run is none.",
+			Name: "mintlog_operations_total", Help: "Mints and revokes by response code, excluding dry runs.",
 		}, []string{"operation", "code"}),
 		seconds: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "mintlog_operation_duration_seconds", Help: "Time from a request's reception to its answer.",
+			Name: "mintlog_operation_duration_seconds", Help: "Time from receiving a mint or revoke to its response.",
 			Buckets: prometheus.ExponentialBuckets(0.002, 2, 13),
 		}, []string{"operation"}),
 		unlogged: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_unlogged_requests_total",
-			Help: "Mints and revokes refused in strict mode, by reason: late (the audit log did not have the request in time), stream (it could not be asked), user (it names another).",
+			Help: "Mints and revokes refused in strict mode, by reason: late (the audit log did not have the request in time), stream (the stream was unavailable), user (the audit log names a different user).",
 		}, []string{"reason"}),
 	}
 }
@@ -147,7 +147,7 @@ func (m *minter) change(ctx context.Context, r request) (result, error) {
 			return result{}, err
 		}
 		if ctx.Err() != nil {
-			return result{}, tryAgain(r.credential, "the time for it was spent on the way; nothing was written")
+			return result{}, tryAgain(r.credential, "the request timed out; nothing was written")
 		}
 		stands, live, err := m.write(ctx, d, secret, next)
 		if err != nil {
@@ -162,7 +162,7 @@ func (m *minter) change(ctx context.Context, r request) (result, error) {
 		}
 		secret = live
 	}
-	return result{}, tryAgain(r.credential, "its Secret changed too often meanwhile; nothing was written")
+	return result{}, tryAgain(r.credential, "its Secret changed too often during the request; nothing was written")
 }
 
 // release is the application of the credential's name, if its namespace is enrolled.
@@ -251,7 +251,7 @@ func (m *minter) room(ctx context.Context, r request, release string) error {
 		return nil
 	}
 	return apierrors.NewForbidden(v1alpha1.Resource(event.Resource), r.credential, fmt.Errorf(
-		"an application has at most %d accounts with a password, and a namespace %d: remove some that nobody needs; nothing was written",
+		"an application has at most %d accounts with a password, and a namespace %d: remove unused accounts or raise the limit; nothing was written",
 		m.Limits.PerApplication, m.Limits.PerNamespace))
 }
 
@@ -289,7 +289,7 @@ func (m *minter) next(d draft, base *corev1.Secret) (*corev1.Secret, ledger.Entr
 	next.Data[corev1.BasicAuthPasswordKey] = d.stored
 	if size := history.AnnotationBytes(next.Annotations); size > history.MaxAnnotationBytes {
 		return nil, ledger.Entry{}, apierrors.NewRequestEntityTooLargeError(fmt.Sprintf(
-			"the annotations of the account Secret %s would hold %d bytes, more than the %d that kube-apiserver allows: remove what others put there; nothing was written",
+			"the annotations of the account Secret %s would hold %d bytes, more than the %d that kube-apiserver allows: remove third-party annotations; nothing was written",
 			next.Name, size, history.MaxAnnotationBytes))
 	}
 	return next, book.Newest(), nil
@@ -318,7 +318,7 @@ func ours(d draft, secret *corev1.Secret) error {
 		return conflict(d.credential, fmt.Sprintf("the Secret %s belongs to another username", secret.Name))
 	case secret.DeletionTimestamp != nil, !d.release.Identity().Owns(secret):
 		return conflict(d.credential, fmt.Sprintf(
-			"the Secret %s is not owned by this application: it is an earlier one's and about to go, or was restored without its owner; try again", secret.Name))
+			"the Secret %s is not owned by this application: it is about to be deleted with an earlier application, or was restored without its owner; try again", secret.Name))
 	}
 	return nil
 }
@@ -394,9 +394,9 @@ func (m *minter) write(ctx context.Context, d draft, base, next *corev1.Secret) 
 	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsRequestEntityTooLargeError(err):
 		return false, nil, notAdmitted(d.credential)
 	case apierrors.IsTooManyRequests(err), apierrors.IsUnauthorized(err):
-		return false, nil, tryAgain(d.credential, "kube-apiserver did not take the write; nothing was written")
+		return false, nil, tryAgain(d.credential, "kube-apiserver did not accept the write; nothing was written")
 	case d.dryRun:
-		return false, nil, tryAgain(d.credential, "kube-apiserver did not answer")
+		return false, nil, tryAgain(d.credential, "kube-apiserver did not respond")
 	}
 	return m.readBack(ctx, d, base)
 }
@@ -477,7 +477,7 @@ func forbidden(r request, verb string) error {
 func notAdmitted(credential string) error {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid,
-		Message: fmt.Sprintf("credentials %q: kube-apiserver did not admit its account Secret, for what stands on it or by a policy; nothing was written", credential),
+		Message: fmt.Sprintf("credentials %q: kube-apiserver did not admit its account Secret, because it is invalid or violates a policy; nothing was written", credential),
 	}}
 }
 
@@ -491,5 +491,5 @@ func tryAgain(credential, why string) error {
 // inDoubt is a 503 that no client repeats by itself: it would collide with what the first may have written.
 func inDoubt(credential string) error {
 	return apierrors.NewServiceUnavailable(fmt.Sprintf(
-		"credentials %q: kube-apiserver did not say in time whether it stored the password: its history will tell; mint again if you need one", credential))
+		"credentials %q: kube-apiserver did not confirm in time whether it stored the password: check the history, and mint again if you need a password", credential))
 }

@@ -173,7 +173,7 @@ func TestAMintMakesNoMoreAccountsThanThereIsRoomFor(t *testing.T) {
 	t.Cleanup(func() { s.limits = accountsecret.Limits{} })
 	server := s.serve(t, nil)
 	_, err := server.mint(t, s)
-	refused(t, err, http.StatusForbidden, "remove some that nobody needs")
+	refused(t, err, http.StatusForbidden, "remove unused accounts or raise the limit")
 	assert.Empty(t, server.faults.sent())
 	_, err = server.mint(t, there)
 	require.NoError(t, err, "an account that has a Secret needs no room")
@@ -568,8 +568,8 @@ func TestADryRunWritesNothingWhateverFails(t *testing.T) {
 		func() *subject { return declared(t, sandbox.TenantAcme) },
 	} {
 		f("nothing", make(), "", send)
-		f("it never arrived", make(), "did not answer", lose)
-		f("its answer was lost", make(), "did not answer", land)
+		f("it never arrived", make(), "did not respond", lose)
+		f("its answer was lost", make(), "did not respond", land)
 		f("it was repeated", make(), "", repeat)
 		f("kube-apiserver has no time", make(), "nothing was written", busy)
 	}

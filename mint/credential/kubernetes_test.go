@@ -506,7 +506,7 @@ func refusedForNow(t *testing.T, err error, says string) {
 // leftOpen checks that an error is a 503 that no client repeats by itself, for something may have been written.
 func leftOpen(t *testing.T, err error) {
 	t.Helper()
-	refused(t, err, http.StatusServiceUnavailable, "its history will tell")
+	refused(t, err, http.StatusServiceUnavailable, "check the history")
 	_, ok := apierrors.SuggestsClientDelay(err)
 	assert.False(t, ok, "it has no Retry-After")
 }

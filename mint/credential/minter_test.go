@@ -107,7 +107,7 @@ func TestASecretThatIsNotThisAccountsIsRefused(t *testing.T) {
 	f("username", func(s *corev1.Secret) { s.Data["username"] = []byte("other") })
 	f("not owned by this application", func(s *corev1.Secret) { s.OwnerReferences = nil })
 	f("not owned by this application", func(s *corev1.Secret) { s.OwnerReferences[0].UID = "r0" })
-	f("about to go", func(s *corev1.Secret) { s.DeletionTimestamp = &now })
+	f("about to be deleted", func(s *corev1.Secret) { s.DeletionTimestamp = &now })
 }
 
 func TestPreconditionsAreHeldAgainstTheSecret(t *testing.T) {

@@ -252,7 +252,7 @@ func newRequest(ctx context.Context, operation ledger.Operation, name string, bo
 	case *v1alpha1.CredentialRevoke:
 		meta, preconditions = given.ObjectMeta, given.Spec.Preconditions
 	default:
-		return r, apierrors.NewBadRequest("the body is no Credential" + string(operation))
+		return r, apierrors.NewBadRequest("the body must be a Credential" + string(operation))
 	}
 	if preconditions != nil {
 		r.preconditions = *preconditions
@@ -267,16 +267,16 @@ func newRequest(ctx context.Context, operation ledger.Operation, name string, bo
 func bodyFaults(r request, meta metav1.ObjectMeta) field.ErrorList {
 	var faults field.ErrorList
 	if meta.Name != "" && meta.Name != r.credential {
-		faults = append(faults, field.Invalid(field.NewPath("metadata", "name"), meta.Name, "it is not the name in the path"))
+		faults = append(faults, field.Invalid(field.NewPath("metadata", "name"), meta.Name, "must be the name in the path"))
 	}
 	if meta.Namespace != "" && meta.Namespace != r.namespace {
-		faults = append(faults, field.Invalid(field.NewPath("metadata", "namespace"), meta.Namespace, "it is not the namespace in the path"))
+		faults = append(faults, field.Invalid(field.NewPath("metadata", "namespace"), meta.Namespace, "must be the namespace in the path"))
 	}
 	if meta.GenerateName != "" {
 		faults = append(faults, field.Forbidden(field.NewPath("metadata", "generateName"), "the name is in the path"))
 	}
 	if revision := r.preconditions.Revision; revision != nil && *revision < 0 {
-		faults = append(faults, field.Invalid(field.NewPath("spec", "preconditions", "revision"), *revision, "revisions begin at 1; 0 means that the account Secret must not exist"))
+		faults = append(faults, field.Invalid(field.NewPath("spec", "preconditions", "revision"), *revision, "must not be negative; 0 means that the account Secret must not exist"))
 	}
 	return faults
 }

@@ -194,20 +194,20 @@ func TestAFormatWebhookThatFailsOrAnswersWrongHasNothingWritten(t *testing.T) {
 			assert.False(t, strings.Contains(s.log.String(), shown.Password))
 		}
 	}
-	f(of, "answered with status 500, not 200", func(w http.ResponseWriter, r *http.Request) {
+	f(of, "returned status 500, not 200", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		w.WriteHeader(http.StatusInternalServerError)
 		_, _ = w.Write(body) // the password in it is not passed on
 	})
-	f(of, "answered what has fields that a FormatAnswer does not have, or has one twice", func(w http.ResponseWriter, r *http.Request) {
+	f(of, "returned a response that has fields that a FormatAnswer does not have, or has one twice", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.Copy(w, r.Body)
 	})
-	f(of, "answered more than the 16384 bytes that are allowed", func(w http.ResponseWriter, _ *http.Request) {
+	f(of, "returned more than the 16384 bytes that are allowed", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, strings.Repeat(" ", 20_000))
 	})
-	f(impatient, "did not answer in time", func(w http.ResponseWriter, r *http.Request) {
+	f(impatient, "timed out", func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.ReadAll(r.Body)
 		<-r.Context().Done()
 	})
@@ -257,7 +257,7 @@ func TestWebhooksLeaveTimeToWrite(t *testing.T) {
 			break
 		}
 	}
-	refusedForNow(t, err, "the webhook did not answer in time; nothing was written")
+	refusedForNow(t, err, "the webhook timed out; nothing was written")
 	assert.WithinDuration(t, received.Add(ledger.WriteBudget-writeReserve), waiting.until, writeReserve/2, "the mint gives up while it could still write")
 	assert.Empty(t, s.faults.sent())
 }
@@ -272,7 +272,7 @@ func TestADryRunAsksTheWebhookAndWritesNothing(t *testing.T) {
 	assert.Nil(t, of.live(t))
 	h.Answer(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 	_, err = s.mint(t, of, dry)
-	refusedForNow(t, err, "answered with status 502")
+	refusedForNow(t, err, "returned status 502")
 }
 
 func TestAWriteThatIsReadBackAsksTheFormatWebhookNoSecondTime(t *testing.T) {
@@ -304,7 +304,7 @@ func TestTheAccountsAreTheWebhooksAtAMint(t *testing.T) {
 
 	h.Answer(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 	_, err = s.mint(t, of)
-	refusedForNow(t, err, ": spec.credentials.accounts[0]: the webhook answered with status 503, not 200; nothing was written")
+	refusedForNow(t, err, ": spec.credentials.accounts[0]: the webhook returned status 503, not 200; nothing was written")
 	assert.Nil(t, of.live(t))
 }
 

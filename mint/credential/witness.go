@@ -85,7 +85,7 @@ func (m *minter) logged(r request, said testimony) (bool, error) {
 	m.unlogged.WithLabelValues(string(said)).Inc()
 	if said == another {
 		return false, apierrors.NewForbidden(v1alpha1.Resource(event.Resource), r.credential, errors.New(
-			"the audit log has another user for this request: ask under your own name, without --as; nothing was written"))
+			"the audit log has another user for this request: strict attribution requires a request without --as; nothing was written"))
 	}
-	return false, tryAgain(r.credential, "the audit log does not say yet who asks; nothing was written")
+	return false, tryAgain(r.credential, "the audit log has not recorded this request yet; nothing was written")
 }

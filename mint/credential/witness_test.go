@@ -69,7 +69,7 @@ func TestAStrictMintOfWhichTheLogSaysNothingOrSomethingElseWritesNothing(t *test
 		id, version := newID(t), s.version(t)
 		require.NoError(t, log.Publish(t.Context(), []event.Event{s.received(id, changes...)}))
 		_, err := server.mint(t, s, auditID(id))
-		refusedForNow(t, err, "the audit log does not say yet who asks")
+		refusedForNow(t, err, "the audit log has not recorded this request yet")
 		assert.Equal(t, version, s.version(t), what)
 		assert.Empty(t, server.faults.sent(), what)
 	}
@@ -121,7 +121,7 @@ func TestAStrictDryRunNeedsAnEventOfItsOwn(t *testing.T) {
 	log := s.witnessed(t, 200*time.Millisecond)
 	server, id := s.serve(t, nil), newID(t)
 	_, err := server.mint(t, s, dry, auditID(id))
-	refusedForNow(t, err, "the audit log does not say yet who asks")
+	refusedForNow(t, err, "the audit log has not recorded this request yet")
 	require.NoError(t, log.Publish(t.Context(), []event.Event{s.received(id, func(e *event.Event) { e.RequestURI += "&dryRun=All" })}))
 	s.witness.Patience = ledger.WriteBudget
 	_, err = server.mint(t, s, dry, auditID(id))

@@ -202,7 +202,7 @@ func rivalsAmong(all []declaration) rivals {
 // refusal is why a declaration is not served beside its rivals, "" if it is.
 func (d declaration) refusal(rivals rivals, recorded func(string) (string, bool)) string {
 	if d.platform {
-		return "it is the platform's own"
+		return "it is reserved by the platform"
 	}
 	if d.problem != "" {
 		return d.problem
@@ -215,12 +215,12 @@ func (d declaration) refusal(rivals rivals, recorded func(string) (string, bool)
 		switch {
 		case other == d:
 		case other.platform:
-			return "it meets the platform's own account " + quoted(other.Name)
+			return "it collides with the reserved account " + quoted(other.Name)
 		case held:
 		case other.Name == d.Name:
 			return fmt.Sprintf("it is declared with two usernames, %s and %s", quoted(d.Username), quoted(other.Username))
 		default:
-			return fmt.Sprintf("it meets the account %s in one Secret name", quoted(other.Name))
+			return fmt.Sprintf("it collides with the account %s in one Secret name", quoted(other.Name))
 		}
 	}
 	for _, other := range rivals.byUsername[d.Username] {
@@ -228,7 +228,7 @@ func (d declaration) refusal(rivals rivals, recorded func(string) (string, bool)
 		switch {
 		case other == d:
 		case other.platform:
-			return "it meets the platform's own account " + quoted(other.Name)
+			return "it collides with the reserved account " + quoted(other.Name)
 		case !held || ok && username == d.Username:
 			return "it has the username of the account " + quoted(other.Name)
 		}

@@ -109,8 +109,8 @@ func TestABlockThatIsNotUnderstoodIsRefusedWithTheFieldNamed(t *testing.T) {
 	f(format+"accounts: [{kind: Static, name: '...'}]", "accounts[0].name: Invalid value: the account cannot be served")
 	f(format+"accounts: [{kind: Static, name: a, username: 'b c'}]", "accounts[0].username: Invalid value: the account cannot be served")
 	f(format+"accounts: [{kind: Static, name: a}, {kind: Static, name: a, owner: platform}]", "accounts[1].name", "another account's name")
-	f(format+users+"secretLabels: {credentials.cozystack.io/account: 'false'}", "secretLabels", "mintlog's own")
-	f(format+users+"secretLabels: {internal.cozystack.io/tenantresource: 'true'}", "secretLabels", "mintlog's own")
+	f(format+users+"secretLabels: {credentials.cozystack.io/account: 'false'}", "secretLabels", "reserved for Cozystack and mintlog")
+	f(format+users+"secretLabels: {internal.cozystack.io/tenantresource: 'true'}", "secretLabels", "reserved for Cozystack and mintlog")
 	f(format+users+"secretLabels: {a: 1}", "secretLabels.a: Invalid value: must be a string")
 	f(format+users+"secretLabels: {'a b': x}", "secretLabels[a b]")
 	f(format+users+"secretLabels: {a: 'x y'}", "secretLabels[a]")
@@ -204,8 +204,8 @@ func TestASourceOfAbsentValuesYieldsNothing(t *testing.T) {
 func TestTwoNewNamesThatMeetInOneSecretNameAreBothRefused(t *testing.T) {
 	secrets, reasons := served(t, block(t, postgres), "{users: {Bob.Smith: {}, bob-smith: {}, app: {}}}", nothingRecorded)
 	assert.Equal(t, map[string]string{"pg-orders.app.account": "app"}, secrets)
-	assert.Contains(t, reasons["Bob.Smith"], `meets the account "bob-smith"`)
-	assert.Contains(t, reasons["bob-smith"], `meets the account "Bob.Smith"`)
+	assert.Contains(t, reasons["Bob.Smith"], `collides with the account "bob-smith"`)
+	assert.Contains(t, reasons["bob-smith"], `collides with the account "Bob.Smith"`)
 }
 
 func TestAnApplicationDeclaresABoundedNumberOfAccounts(t *testing.T) {
@@ -273,7 +273,7 @@ func TestThePlatformsAccountsAreLeftAloneAndGoBeforeATenants(t *testing.T) {
 	require.Len(t, refused, 3)
 	for _, r := range refused {
 		assert.Equal(t, r.Name == "super", r.Platform, r.Name)
-		assert.Contains(t, r.Reason, "the platform's own")
+		assert.Contains(t, r.Reason, "reserved")
 	}
 }
 
@@ -307,7 +307,7 @@ func TestWhatHasOneUsernameAndOneSecretNameIsOneAccount(t *testing.T) {
 func TestANameThatCannotBeServedIsInNobodysWay(t *testing.T) {
 	secrets, reasons := served(t, block(t, postgres), "{users: {a b: {}, a.b: {}}}", nothingRecorded)
 	assert.Equal(t, map[string]string{"pg-orders.a-b.account": "a.b"}, secrets)
-	assert.Contains(t, reasons["a b"], "characters other than")
+	assert.Contains(t, reasons["a b"], "must contain only")
 }
 
 func TestTwoNamesOfOneUsernameAreServedOnlyWhereOneHasASecret(t *testing.T) {
@@ -331,12 +331,12 @@ func TestNamesThatCannotBeServedAreRefusedAndTheOthersServed(t *testing.T) {
 		i := slices.IndexFunc(refused, func(r definition.Refused) bool { return !r.Platform })
 		assert.Contains(t, refused[i].Reason, want)
 	}
-	f("", "no letter and no digit")
-	f("---", "no letter and no digit")
-	f("a b", "characters other than")
-	f("jürgen", "characters other than")
-	f("..a", "begins with '..'")
-	f("a\nb", "characters other than")
+	f("", "a letter or a digit")
+	f("---", "a letter or a digit")
+	f("a b", "must contain only")
+	f("jürgen", "must contain only")
+	f("..a", "begin with '..'")
+	f("a\nb", "must contain only")
 	f(strings.Repeat("a", 64), "64 characters")
 	f(strings.Repeat("a", 254), "254 characters")
 }

@@ -74,7 +74,7 @@ type bounded struct {
 type tooLong int
 
 func (t tooLong) Error() string {
-	return fmt.Sprintf("meets a map or list of more than %d elements, or a string of more than %d bytes", maxAccounts, int(t))
+	return fmt.Sprintf("reads a map or list of more than %d elements, or a string of more than %d bytes", maxAccounts, int(t))
 }
 
 // NativeToValue is a value as CEL has it.
@@ -166,7 +166,7 @@ func evaluate(ctx context.Context, text string, values map[string]any) ([]declar
 	}
 	list, ok := result.(traits.Lister)
 	if !ok {
-		return nil, errors.New("the expression yields no list")
+		return nil, errors.New("the expression must yield a list")
 	}
 	count := int64(list.Size().(types.Int))
 	if count > maxAccounts {
@@ -187,7 +187,7 @@ func evaluate(ctx context.Context, text string, values map[string]any) ([]declar
 func yielded(element ref.Val) (declaration, error) {
 	fields, ok := element.(traits.Mapper)
 	if !ok {
-		return declaration{}, errors.New("is no map")
+		return declaration{}, errors.New("must be a map")
 	}
 	texts := map[string]string{}
 	for names := fields.Iterator(); names.HasNext() == types.True; {
@@ -198,7 +198,7 @@ func yielded(element ref.Val) (declaration, error) {
 		}
 		text, ok := fields.Get(key).(types.String)
 		if !ok {
-			return declaration{}, fmt.Errorf("has a %s that is no string", name)
+			return declaration{}, fmt.Errorf("has a %s that is not a string", name)
 		}
 		texts[string(name)] = string(text)
 	}
@@ -219,9 +219,9 @@ func (e *expression) explain(err error) string {
 	case errors.As(err, &limit):
 		problem = limit.Error()
 	case strings.HasPrefix(err.Error(), "no such key"), strings.HasPrefix(err.Error(), "no such attribute"):
-		problem = "asks for a field that is absent from the values"
+		problem = "reads a field that is absent from the values"
 	case strings.HasPrefix(err.Error(), "no such overload"):
-		problem = "meets a value of another type than it expects"
+		problem = "reads a value of an unexpected type"
 	}
 	var failure *types.Err
 	if errors.As(err, &failure) {

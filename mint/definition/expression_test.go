@@ -85,16 +85,16 @@ func TestAnExpressionThatFailsQuotesNoValue(t *testing.T) {
 		require.ErrorContains(t, err, "spec.credentials.accounts[0]: "+want, text)
 		assert.NotContains(t, err.Error(), "hunter2")
 	}
-	f("spec.accounts.map(a, {'name': a.nam})", "the expression asks for a field that is absent from the values, at 1:32")
-	f("spec.absent.map(a, {'name': a})", "the expression asks for a field that is absent from the values, at 1:5")
-	f("spec.users[spec.password].map(a, {'name': a})", "the expression asks for a field that is absent")
+	f("spec.accounts.map(a, {'name': a.nam})", "the expression reads a field that is absent from the values, at 1:32")
+	f("spec.absent.map(a, {'name': a})", "the expression reads a field that is absent from the values, at 1:5")
+	f("spec.users[spec.password].map(a, {'name': a})", "the expression reads a field that is absent")
 	f("[{'name': string(int(spec.password))}]", "the expression cannot be evaluated for these values")
 	f("[{'name': string(timestamp(spec.password))}]", "the expression cannot be evaluated for these values")
-	f("[{'name': spec.password + 1}]", "the expression meets a value of another type than it expects")
+	f("[{'name': spec.password + 1}]", "the expression reads a value of an unexpected type")
 	f("spec.password.map(a, {'name': a})", "the expression cannot be evaluated for these values")
-	f("spec.password", "the expression yields no list")
-	f("[spec.password]", "element 0 of what the expression yields is no map")
-	f("[{'name': 'a'}, {'name': spec.users}]", "element 1 of what the expression yields has a name that is no string")
+	f("spec.password", "the expression must yield a list")
+	f("[spec.password]", "element 0 of what the expression yields must be a map")
+	f("[{'name': 'a'}, {'name': spec.users}]", "element 1 of what the expression yields has a name that is not a string")
 	f("[{'name': ''}]", "element 0 of what the expression yields has no name")
 	f("[{spec.password: 'a'}]", "element 0 of what the expression yields has a field other than name, username and owner")
 	f("[{'name': 'a', 'owner': spec.password}]", `element 0 of what the expression yields has an owner other than "platform"`)
@@ -125,7 +125,7 @@ func TestWhatAnExpressionMayCostAndYieldIsBounded(t *testing.T) {
 		require.ErrorContains(t, err, "spec.credentials.accounts[0]: "+want, text)
 	}
 	f("spec.a.map(x, {'name': x})", map[string]any{"a": elements(4096)}, "")
-	const long = "the expression meets a map or list of more than 4096 elements, or a string of more than 1000 bytes"
+	const long = "the expression reads a map or list of more than 4096 elements, or a string of more than 1000 bytes"
 	f("spec.a.map(x, {'name': x})", map[string]any{"a": elements(4097)}, long)
 	f("spec.a.map(x, {'name': x})", map[string]any{"a": []any{strings.Repeat("x", 1001)}}, long)
 	f("[{'name': 'app'}]", map[string]any{"script": strings.Repeat("x", 1<<20), "a": elements(5000)}, "")

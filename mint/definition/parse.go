@@ -183,18 +183,18 @@ func (f *Format) read(at *field.Path) (errs field.ErrorList) {
 			errs = append(errs, invalid(at.Child("parameters"), "%v", err))
 		}
 		if f.Webhook != nil {
-			errs = append(errs, field.Forbidden(at.Child("webhook"), "it is for the kind Webhook"))
+			errs = append(errs, field.Forbidden(at.Child("webhook"), "only allowed with the kind Webhook"))
 		}
 		return errs
 	}
 	if builtIn {
-		errs = append(errs, invalid(at.Child("name"), "%q is a built-in format: a webhook's needs a name of its own", f.Name))
+		errs = append(errs, invalid(at.Child("name"), "%q is a built-in format: a webhook format must have a different name", f.Name))
 	}
 	for _, problem := range validation.IsDNS1123Label(f.Name) {
 		errs = append(errs, invalid(at.Child("name"), "%s", problem))
 	}
 	if f.Parameters != (format.Parameters{}) {
-		errs = append(errs, field.Forbidden(at.Child("parameters"), "they are for built-in formats"))
+		errs = append(errs, field.Forbidden(at.Child("parameters"), "only allowed with built-in formats"))
 	}
 	return append(errs, f.Webhook.check(at.Child("webhook"))...)
 }
@@ -245,7 +245,7 @@ func (s *Source) read(at *field.Path) (errs field.ErrorList) {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		needed, has := known[name]
 		if given[name] && !has {
-			errs = append(errs, field.Forbidden(at.Child(name), "it is no field of the kind "+s.Kind))
+			errs = append(errs, field.Forbidden(at.Child(name), "not allowed with the kind "+s.Kind))
 		}
 		if !given[name] && needed {
 			errs = append(errs, field.Required(at.Child(name), ""))
@@ -291,7 +291,7 @@ func checkLabels(at *field.Path, labels map[string]string) (errs field.ErrorList
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		prefix, _, _ := strings.Cut(key, "/")
 		if prefix == "cozystack.io" || strings.HasSuffix(prefix, ".cozystack.io") {
-			errs = append(errs, field.Forbidden(at.Key(key), "it is a label of Cozystack's or mintlog's own"))
+			errs = append(errs, field.Forbidden(at.Key(key), "this label is reserved for Cozystack and mintlog"))
 		}
 		for _, problem := range append(validation.IsQualifiedName(key), validation.IsValidLabelValue(labels[key])...) {
 			errs = append(errs, invalid(at.Key(key), "%s", problem))

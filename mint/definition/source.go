@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNotAsked is returned for a webhook where there is nobody to ask it through.
-var ErrNotAsked = errors.New("webhooks are not asked here")
+var ErrNotAsked = errors.New("webhooks are not called here")
 
 // accounts asks one source of the block.
 func (b Block) accounts(ctx context.Context, s Source, app webhook.Application, webhooks Webhooks) ([]declaration, error) {
@@ -57,7 +57,7 @@ func (b Block) otherReads(s Source, value any) bool {
 func (s Source) keys(value any) ([]declaration, error) {
 	users, ok := value.(map[string]any)
 	if !ok {
-		return nil, fmt.Errorf("the value at %s is no map", s.Path)
+		return nil, fmt.Errorf("the value at %s must be a map", s.Path)
 	}
 	found := make([]declaration, 0, len(users))
 	for name := range users {
@@ -70,7 +70,7 @@ func (s Source) keys(value any) ([]declaration, error) {
 func (s Source) elements(value any) ([]declaration, error) {
 	list, ok := value.([]any)
 	if !ok {
-		return nil, fmt.Errorf("the value at %s is no list", s.Path)
+		return nil, fmt.Errorf("the value at %s must be a list", s.Path)
 	}
 	found := make([]declaration, 0, len(list))
 	for i, element := range list {
@@ -87,16 +87,16 @@ func (s Source) elements(value any) ([]declaration, error) {
 func (s Source) element(element any) (declaration, error) {
 	fields, ok := element.(map[string]any)
 	if !ok {
-		return declaration{}, errors.New(" is no map")
+		return declaration{}, errors.New(" must be a map")
 	}
 	name, ok := fields[s.NameField].(string)
 	if !ok || name == "" {
-		return declaration{}, fmt.Errorf(".%s is no string, or empty", s.NameField)
+		return declaration{}, fmt.Errorf(".%s must be a non-empty string", s.NameField)
 	}
 	username := ""
 	if s.UsernameField != "" && fields[s.UsernameField] != nil {
 		if username, ok = fields[s.UsernameField].(string); !ok {
-			return declaration{}, fmt.Errorf(".%s is no string", s.UsernameField)
+			return declaration{}, fmt.Errorf(".%s must be a string", s.UsernameField)
 		}
 	}
 	return declaration{Account: Account{Name: name, Username: cmp.Or(username, name)}}, nil
@@ -114,7 +114,7 @@ func (s Source) itself(values map[string]any) ([]declaration, error) {
 	}
 	declared, ok := value.(bool)
 	if !ok {
-		return nil, fmt.Errorf("the value at %s is no boolean", s.When)
+		return nil, fmt.Errorf("the value at %s must be a boolean", s.When)
 	}
 	if !declared {
 		return nil, nil
@@ -166,7 +166,7 @@ func lookup(values map[string]any, path string) (any, error) {
 		}
 		fields, ok := value.(map[string]any)
 		if !ok {
-			return nil, fmt.Errorf("the value at %s is no map, so there is no %s", strings.Join(parts[:i], "."), path)
+			return nil, fmt.Errorf("the value at %s must be a map to contain %s", strings.Join(parts[:i], "."), path)
 		}
 		value = fields[part]
 	}

@@ -59,18 +59,18 @@ func TestASourceThatFailsSaysWhatIsWrongInTheValuesAndQuotesNothing(t *testing.T
 		assert.Empty(t, refused)
 	}
 	list := "[{kind: ValuesList, path: a.accounts, nameField: name, usernameField: login}]"
-	f(list, "{a: {accounts: {bob: hunter2}}}", "[0]: the value at a.accounts is no list")
-	f(list, "{a: {accounts: hunter2}}", "[0]: the value at a.accounts is no list")
-	f(list, "{a: [hunter2]}", "[0]: the value at a is no map, so there is no a.accounts")
-	f(list, "{a: {accounts: [{name: x}, hunter2]}}", "[0]: the value at a.accounts[1] is no map")
-	f(list, "{a: {accounts: [{password: hunter2}]}}", "[0]: the value at a.accounts[0].name is no string, or empty")
-	f(list, "{a: {accounts: [{name: ''}]}}", "[0]: the value at a.accounts[0].name is no string, or empty")
-	f(list, "{a: {accounts: [{name: {hunter2: x}}]}}", "[0]: the value at a.accounts[0].name is no string, or empty")
-	f(list, "{a: {accounts: [{name: x, login: [hunter2]}]}}", "[0]: the value at a.accounts[0].login is no string")
-	f("[{kind: ValuesMap, path: users}]", "{users: [hunter2]}", "[0]: the value at users is no map")
-	f("[{kind: Static, name: x, when: flag}]", "{flag: hunter2}", "[0]: the value at flag is no boolean")
+	f(list, "{a: {accounts: {bob: hunter2}}}", "[0]: the value at a.accounts must be a list")
+	f(list, "{a: {accounts: hunter2}}", "[0]: the value at a.accounts must be a list")
+	f(list, "{a: [hunter2]}", "[0]: the value at a must be a map to contain a.accounts")
+	f(list, "{a: {accounts: [{name: x}, hunter2]}}", "[0]: the value at a.accounts[1] must be a map")
+	f(list, "{a: {accounts: [{password: hunter2}]}}", "[0]: the value at a.accounts[0].name must be a non-empty string")
+	f(list, "{a: {accounts: [{name: ''}]}}", "[0]: the value at a.accounts[0].name must be a non-empty string")
+	f(list, "{a: {accounts: [{name: {hunter2: x}}]}}", "[0]: the value at a.accounts[0].name must be a non-empty string")
+	f(list, "{a: {accounts: [{name: x, login: [hunter2]}]}}", "[0]: the value at a.accounts[0].login must be a string")
+	f("[{kind: ValuesMap, path: users}]", "{users: [hunter2]}", "[0]: the value at users must be a map")
+	f("[{kind: Static, name: x, when: flag}]", "{flag: hunter2}", "[0]: the value at flag must be a boolean")
 	f("[{kind: ValuesMap, path: users}, {kind: Static, name: x, when: flag}]", "{users: 1, flag: 2}",
-		"[0]: the value at users is no map; spec.credentials.accounts[1]: the value at flag is no boolean")
+		"[0]: the value at users must be a map; spec.credentials.accounts[1]: the value at flag must be a boolean")
 }
 
 func TestAKindGoesFromAMapToAListWithoutAFlagDay(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAKindGoesFromAMapToAListWithoutAFlagDay(t *testing.T) {
 			assert.Empty(t, reasons, way)
 		}
 		_, _, err := b.Accounts(t.Context(), app("r", decoded(t, "{users: 7}")), nil, nothingRecorded)
-		assert.ErrorContains(t, err, "the value at users is no", "what neither reads is still at fault")
+		assert.ErrorContains(t, err, "the value at users must be a", "what neither reads is still at fault")
 	}
 }
 
@@ -157,8 +157,8 @@ func TestAWebhookThatFailsOrAnswersNonsenseFailsTheSource(t *testing.T) {
 			return accounts, err
 		}}
 	}
-	f(nil, "webhooks are not asked here")
-	f(answer(nil, errors.New("the webhook did not answer in time")), "the webhook did not answer in time")
+	f(nil, "webhooks are not called here")
+	f(answer(nil, errors.New("the webhook timed out")), "the webhook timed out")
 	f(answer([]webhook.Account{{Name: "a"}, {Username: "b"}}, nil), "element 1 of the webhook's accounts has no name")
 	f(answer([]webhook.Account{{Name: "a", Owner: "me"}}, nil), `element 0 of the webhook's accounts has an owner other than "platform"`)
 	f(answer(make([]webhook.Account, 4097), nil), "4097 accounts are declared, more than the 4096 that are allowed")

@@ -179,7 +179,7 @@ func (s *Status) read(at *field.Path) (errs field.ErrorList) {
 		return nil
 	case Expression:
 		if s.Name != "" {
-			errs = append(errs, field.Forbidden(at.Child("name"), "it is for the kind BuiltIn"))
+			errs = append(errs, field.Forbidden(at.Child("name"), "only allowed with the kind BuiltIn"))
 		}
 		return append(append(errs, s.checkObject(at.Child("object"))...), s.checkExpression(at)...)
 	}
@@ -211,7 +211,7 @@ func (s *Status) checkObject(at *field.Path) (errs field.ErrorList) {
 
 func (s *Status) checkExpression(at *field.Path) (errs field.ErrorList) {
 	if len(s.Keep) == 0 {
-		errs = append(errs, field.Required(at.Child("keep"), "a list of places in the object"))
+		errs = append(errs, field.Required(at.Child("keep"), "a list of field paths"))
 	}
 	for i, place := range s.Keep {
 		if slices.Contains(strings.Split(place, "."), "") {

@@ -55,8 +55,8 @@ func TestAFormatThatFailsYieldsNothingAndTellsAWebhooksFailureFromOthers(t *test
 	answers := func(stored string, err error) formats {
 		return func(string, string, string, string) (string, error) { return stored, err }
 	}
-	f(block(t, argon), answers("", errors.New("the webhook did not answer in time")), "hunter2", "the format argon2id: the webhook did not answer in time", true)
-	f(block(t, argon), nil, "hunter2", "webhooks are not asked here", false)
+	f(block(t, argon), answers("", errors.New("the webhook timed out")), "hunter2", "the format argon2id: the webhook timed out", true)
+	f(block(t, argon), nil, "hunter2", "webhooks are not called here", false)
 	for _, special := range []string{`a\b`, "a,b", "{a}", "42", "true", "Null", `"a"`, "'a'"} {
 		f(block(t, argon+"valuesPath: _users.{username}.hash"), answers(special, nil), "hunter2", "the stored form would be read as something else in a HelmRelease's values", true)
 	}

@@ -18,9 +18,9 @@ func checkUsername(username string) error {
 	case len(username) > maxUsername:
 		return fmt.Errorf("its username has %d characters, more than the %d that are allowed", len(username), maxUsername)
 	case !usernamePattern.MatchString(username):
-		return errors.New("its username has characters other than letters, digits, '-', '.' and '_'")
+		return errors.New("its username must contain only letters, digits, '-', '.' and '_'")
 	case username == "." || strings.HasPrefix(username, ".."):
-		return errors.New("its username is '.' or begins with '..'")
+		return errors.New("its username must not be '.' or begin with '..'")
 	}
 	return nil
 }

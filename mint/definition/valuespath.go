@@ -36,10 +36,10 @@ func (p ValuesPath) TargetPath(a Account, values map[string]any) (string, error)
 	}
 	path := strings.Join(escaped, ".")
 	if len(path) > maxTargetPath {
-		return "", fmt.Errorf("the account %s: its place in the values has %d characters, more than the %d that are allowed", quoted(a.Name), len(path), maxTargetPath)
+		return "", fmt.Errorf("the account %s: its values path has %d characters, more than the %d that are allowed", quoted(a.Name), len(path), maxTargetPath)
 	}
 	if own := ownValue(values, parts); own != "" {
-		return "", fmt.Errorf("the account %s: spec.values of the HelmRelease %s, which stands in the way of %s", quoted(a.Name), own, path)
+		return "", fmt.Errorf("the account %s: spec.values of the HelmRelease %s, which conflicts with %s", quoted(a.Name), own, path)
 	}
 	return path, nil
 }
@@ -114,11 +114,11 @@ func checkValuesPath(at *field.Path, v ValuesPath, sources []Source) field.Error
 	case counts[0] > 0:
 		problem = "must begin with a name of the chart's own: an account's name would choose which of the values is replaced"
 	case !strings.HasPrefix(string(v), platformValue):
-		problem = fmt.Sprintf("tenants may write this value, and with it a password past mintlog. They may write none whose name begins with %q: use %s%s, here and in the chart", platformValue, platformValue, v)
+		problem = fmt.Sprintf("tenants may write this value, and so set a password bypassing mintlog. The path must begin with %q: use %s%s, here and in the chart", platformValue, platformValue, v)
 	case slices.Max(counts) > 1:
-		problem = "must hold one of " + usernamePlaceholder + " and " + accountPlaceholder + " at most in each name: two accounts might have one place in the values"
+		problem = "must hold one of " + usernamePlaceholder + " and " + accountPlaceholder + " at most in each name: two accounts could share a values path"
 	case sample == string(v) && !single(sources):
-		problem = "must hold " + usernamePlaceholder + " or " + accountPlaceholder + ": all accounts of an application would have one place in its values"
+		problem = "must hold " + usernamePlaceholder + " or " + accountPlaceholder + ": all accounts of an application would share a values path"
 	}
 	if problem == "" {
 		return nil

@@ -73,7 +73,7 @@ func Find(ctx context.Context, client kubernetes.Interface) (Identities, error) 
 		return Identities{}, errors.New("there is no ClusterRoleBinding mintlog-applications: install mintlog first")
 	}
 	if err != nil {
-		return Identities{}, fmt.Errorf("see who mintlog is: %w", err)
+		return Identities{}, fmt.Errorf("find mintlog's ServiceAccounts: %w", err)
 	}
 	mint, accounts := both.Subjects[0], both.Subjects[len(both.Subjects)-1] // one subject where one process runs everything
 	i := Identities{Namespace: mint.Namespace, Mint: mint.Name, Accounts: accounts.Name, Projector: Usual.Projector}
@@ -82,7 +82,7 @@ func Find(ctx context.Context, client kubernetes.Interface) (Identities, error) 
 	case err == nil && len(all.Subjects) > 0:
 		i.Projector = all.Subjects[len(all.Subjects)-1].Name
 	case err != nil && !apierrors.IsNotFound(err):
-		return Identities{}, fmt.Errorf("see who mintlog's projector is: %w", err)
+		return Identities{}, fmt.Errorf("find the projector's ServiceAccount: %w", err)
 	case mint == accounts: // and the admission policies are off
 		i.Projector = mint.Name
 	}
@@ -102,7 +102,7 @@ func (e *Enroller) Enroll(ctx context.Context, namespace string) ([]Change, erro
 	for _, b := range []struct{ role, account string }{{MintRole, e.Identities.Mint}, {AccountsRole, e.Identities.Accounts}} {
 		done, err := e.bind(ctx, namespace, b.role, b.account)
 		if apierrors.IsForbidden(err) {
-			return changes, fmt.Errorf("bind the ClusterRole %s in %s: %w (it takes the right to write RoleBindings there, and to bind the role or to hold what it grants)", b.role, namespace, err)
+			return changes, fmt.Errorf("bind the ClusterRole %s in %s: %w (you need permission to write RoleBindings there, and to bind the role or to hold what it grants)", b.role, namespace, err)
 		}
 		if err != nil {
 			return changes, fmt.Errorf("bind the ClusterRole %s in %s: %w", b.role, namespace, err)

@@ -19,7 +19,7 @@ const (
 func apr1(random io.Reader, _, password string) ([]byte, error) {
 	var salt [apr1Salt]byte
 	if _, err := io.ReadFull(random, salt[:]); err != nil {
-		return nil, fmt.Errorf("draw a salt: %w", err)
+		return nil, fmt.Errorf("generate a salt: %w", err)
 	}
 	for i := range salt {
 		salt[i] = crypt64[salt[i]&0x3f]

@@ -21,7 +21,7 @@ type Formatter func(random io.Reader, username, password string) ([]byte, error)
 // end.
 func (f Formatter) Format(random io.Reader, username, password string) ([]byte, error) {
 	if password == "" || strings.ContainsRune(password, 0) {
-		return nil, errors.New("a password must not be empty nor hold a NUL")
+		return nil, errors.New("a password must not be empty or contain a NUL")
 	}
 	return f(random, username, password)
 }

@@ -16,7 +16,7 @@ const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 func NewPassword(random io.Reader) (string, error) {
 	password, err := draw(random, alphabet, PasswordLength)
 	if err != nil {
-		return "", fmt.Errorf("draw a password: %w", err)
+		return "", fmt.Errorf("generate a password: %w", err)
 	}
 	return string(password), nil
 }

@@ -34,7 +34,7 @@ func Replacement(name string, random io.Reader, stored []byte) ([]byte, error) {
 		return append(fresh[:len(run)-1], run[len(run)-1])
 	})
 	if failure != nil {
-		return nil, fmt.Errorf("draw a stored form: %w", failure)
+		return nil, fmt.Errorf("generate a stored form: %w", failure)
 	}
 	if !drawn.Match(stored) {
 		password, err := NewPassword(random)

@@ -25,7 +25,7 @@ func scramSHA256(p Parameters) Formatter {
 	return func(random io.Reader, _, password string) ([]byte, error) {
 		salt := make([]byte, scramSaltBytes)
 		if _, err := io.ReadFull(random, salt); err != nil {
-			return nil, fmt.Errorf("draw a salt: %w", err)
+			return nil, fmt.Errorf("generate a salt: %w", err)
 		}
 		client, err := scram.SHA256.NewClientUnprepped("", prepared(password), "")
 		if err != nil {
@@ -50,7 +50,7 @@ func scramText(p Parameters, salt, storedKey, serverKey []byte) []byte {
 func scramUnissued(p Parameters, random io.Reader) ([]byte, error) {
 	drawn := make([]byte, scramSaltBytes+2*sha256.Size)
 	if _, err := io.ReadFull(random, drawn); err != nil {
-		return nil, fmt.Errorf("draw keys: %w", err)
+		return nil, fmt.Errorf("generate keys: %w", err)
 	}
 	salt, keys := drawn[:scramSaltBytes], drawn[scramSaltBytes:]
 	return scramText(p, salt, keys[:sha256.Size], keys[sha256.Size:]), nil

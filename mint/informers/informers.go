@@ -91,13 +91,13 @@ func New(o Options) (*Cluster, error) {
 	config := rest.CopyConfig(o.Config)
 	objects, err := dynamic.NewForConfig(config)
 	if err != nil {
-		return nil, fmt.Errorf("make a client for HelmReleases: %w", err)
+		return nil, fmt.Errorf("create a client for HelmReleases: %w", err)
 	}
 	config.AcceptContentTypes = "application/vnd.kubernetes.protobuf,application/json"
 	config.ContentType = "application/vnd.kubernetes.protobuf"
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
-		return nil, fmt.Errorf("make a client for Secrets: %w", err)
+		return nil, fmt.Errorf("create a client for Secrets: %w", err)
 	}
 	c := &Cluster{Options: o, client: client, objects: objects, namespaces: map[string]*namespace{}, requests: semaphore.NewWeighted(concurrentRequests)}
 	c.notify = Notify{
@@ -173,7 +173,7 @@ func (c *Cluster) WaitForSync(ctx context.Context) error {
 		}
 	}
 	if !cache.WaitFor(ctx, "", looked...) {
-		return fmt.Errorf("wait for ApplicationDefinitions, enrolments and what is enrolled: %w", context.Cause(ctx))
+		return fmt.Errorf("wait for ApplicationDefinitions and enrolled namespaces to sync: %w", context.Cause(ctx))
 	}
 	c.ready.Store(true)
 	return nil
@@ -267,7 +267,7 @@ func (c *Cluster) reporter(resource string, more ...any) func(error) {
 			return
 		}
 		last, at = reason, time.Now()
-		log.Warn("cannot watch; trying again", "reason", reason)
+		log.Warn("cannot watch; retrying", "reason", reason)
 	}
 }
 
@@ -277,7 +277,7 @@ func reasonOf(err error) (string, bool) {
 		return "", false
 	}
 	if apierrors.IsNotFound(err) {
-		return "the resource is not served: its CRD is not there yet", true
+		return "the resource is not served: its CRD is not installed", true
 	}
 	var status apierrors.APIStatus
 	if errors.As(err, &status) && status.Status().Reason != "" {
@@ -286,5 +286,5 @@ func reasonOf(err error) (string, bool) {
 	if errors.As(err, &status) {
 		return fmt.Sprintf("status %d", status.Status().Code), true
 	}
-	return "the API server cannot be reached, or its answer not be read", true
+	return "the API server is unreachable, or its response is invalid", true
 }

@@ -285,7 +285,7 @@ func TestOfAnApplicationWhoseValuesAreNoObjectTheAccountsAreNotKnown(t *testing.
 			}
 		}
 	}
-	const noObject = "spec.values of its HelmRelease is no object"
+	const noObject = "spec.values of its HelmRelease must be an object"
 	for _, wrong := range []string{`"app"`, `["app"]`, "false"} {
 		f(`[{"op":"replace","path":"/spec/values","value":`+wrong+`}]`, noObject)
 		f(`[{"op":"replace","path":"/spec/values","value":{}}]`, "")
@@ -447,11 +447,11 @@ func TestWithoutItsResourcesItWaitsSaysSoOnceAndFindsThemWhenTheyCome(t *testing
 	}, "the CRD goes")
 
 	w := watch(t)
-	wait.True(t, func() bool { return strings.Contains(w.logged(), "its CRD is not there yet") }, "it says so")
+	wait.True(t, func() bool { return strings.Contains(w.logged(), "its CRD is not installed") }, "it says so")
 	short, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	require.Error(t, w.WaitForSync(short))
-	assert.Equal(t, 1, strings.Count(w.logged(), "its CRD is not there yet"))
+	assert.Equal(t, 1, strings.Count(w.logged(), "its CRD is not installed"))
 
 	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields"} {
 		delete(crd.Object["metadata"].(object), field)

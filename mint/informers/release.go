@@ -94,7 +94,7 @@ func (r *Release) Declarations(ctx context.Context, block definition.Block, webh
 		return nil, r.ValuesErr
 	}
 	if !r.Fits(block) {
-		return nil, &definition.WebhookError{Err: errors.New("its definition has just changed, and its values are being read anew")}
+		return nil, &definition.WebhookError{Err: errors.New("its definition has just changed, and its values are being reloaded")}
 	}
 	return block.Declarations(ctx, webhook.Application{
 		Namespace: r.Namespace, Release: r.Name, Kind: r.Kind, Name: r.Application, Values: r.Values,
@@ -160,7 +160,7 @@ func readValues(u *unstructured.Unstructured) (map[string]any, error) {
 	}
 	values, ok := value.(map[string]any)
 	if !ok {
-		return nil, errors.New("spec.values of its HelmRelease is no object")
+		return nil, errors.New("spec.values of its HelmRelease must be an object")
 	}
 	return values, nil
 }
@@ -208,7 +208,7 @@ func ambiguous(kind string, objects []any) *Definition {
 	}
 	slices.Sort(names)
 	d.Name = names[0]
-	d.Err = fmt.Errorf("several ApplicationDefinitions are of this kind: %s", strings.Join(names, ", "))
+	d.Err = fmt.Errorf("more than one ApplicationDefinition defines this kind: %s", strings.Join(names, ", "))
 	return d
 }
 

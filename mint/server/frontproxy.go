@@ -90,14 +90,14 @@ func readTrust(published map[string]string, fallbackNames ...string) (*trust, er
 	var names []string
 	if text := published[allowedNamesKey]; text != "" {
 		if err := json.Unmarshal([]byte(text), &names); err != nil {
-			return nil, fmt.Errorf("%s of configmap %s/%s is no list of names", allowedNamesKey, authenticationNamespace, authenticationConfigMap)
+			return nil, fmt.Errorf("%s of configmap %s/%s must be a list of names", allowedNamesKey, authenticationNamespace, authenticationConfigMap)
 		}
 	}
 	if len(names) == 0 {
 		names = fallbackNames
 	}
 	if len(names) == 0 {
-		return nil, errors.New("any certificate of the front proxy's authority could name any user, past the audit log: " +
+		return nil, errors.New("any certificate from the front-proxy CA could act as any user, bypassing the audit log: " +
 			"start kube-apiserver with --requestheader-allowed-names set to the common name in its --proxy-client-cert-file, " +
 			"or pass that name to mintlog with --front-proxy-names")
 	}
@@ -139,7 +139,7 @@ func checkApart(frontProxy []*x509.Certificate, clientBundle string) error {
 	for _, client := range clients {
 		for _, own := range frontProxy {
 			if string(client.RawSubjectPublicKeyInfo) == string(own.RawSubjectPublicKeyInfo) || client.CheckSignatureFrom(own) == nil {
-				return fmt.Errorf("the authority %q signs users' certificates and the front proxy's alike, so a user could pass the audit log: "+
+				return fmt.Errorf("the CA %q signs both user and front-proxy certificates, so a user could bypass the audit log: "+
 					"start kube-apiserver with a --requestheader-client-ca-file of its own, apart from --client-ca-file", own.Subject.CommonName)
 			}
 		}
@@ -205,7 +205,7 @@ func (p *frontProxy) Run(ctx context.Context, _ int) {
 		if published, ok := object.(*corev1.ConfigMap); ok {
 			p.apply(published.Data)
 			if err := p.Err(); err != nil {
-				p.log.Error("nobody is let in", "error", err)
+				p.log.Error("rejecting all requests", "error", err)
 			}
 		}
 	}
@@ -214,7 +214,7 @@ func (p *frontProxy) Run(ctx context.Context, _ int) {
 		AddFunc:    take,
 		UpdateFunc: func(_, object any) { take(object) },
 	}); err != nil {
-		p.log.Error("cannot follow the front proxy's certificates", "error", err)
+		p.log.Error("cannot watch the front-proxy configuration", "error", err)
 		return
 	}
 	informer.RunWithContext(ctx)

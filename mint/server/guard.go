@@ -60,7 +60,7 @@ type guard struct {
 func newGuard(next http.Handler, log *slog.Logger, registerer prometheus.Registerer) *guard {
 	return &guard{next: next, log: log, bodyTimeout: bodyTimeout, refused: promauto.With(registerer).NewCounterVec(prometheus.CounterOpts{
 		Name: "mintlog_api_refused_requests_total",
-		Help: "Requests refused before anything was done, because they would have escaped or falsified the audit log, or a web page of another site sent them.",
+		Help: "Requests rejected because they would bypass or falsify the audit log, or are cross-site.",
 	}, []string{"reason"})}
 }
 
@@ -94,7 +94,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) *refusal {
 		return check(r)
 	}
 	if err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(g.bodyTimeout)); err != nil {
-		return &refusal{http.StatusInternalServerError, "deadline", "the connection takes no deadline, so the body is not read: send the request again"}
+		return &refusal{http.StatusInternalServerError, "deadline", "cannot set a read deadline on the connection: send the request again"}
 	}
 	if no := check(r); no != nil {
 		return no
@@ -113,9 +113,9 @@ func (g *guard) readBody(w http.ResponseWriter, r *http.Request) *refusal {
 	case errors.As(err, &large):
 		return &refusal{http.StatusRequestEntityTooLarge, "body", fmt.Sprintf("the body is too large: send at most %d bytes", maxBody)}
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return &refusal{http.StatusRequestTimeout, "slow-body", fmt.Sprintf("the body did not come within %s: send it at once", g.bodyTimeout)}
+		return &refusal{http.StatusRequestTimeout, "slow-body", fmt.Sprintf("the body did not arrive within %s: send it at once", g.bodyTimeout)}
 	case err != nil:
-		return &refusal{http.StatusBadRequest, "body", "the body broke off: send the request again"}
+		return &refusal{http.StatusBadRequest, "body", "the body is truncated: send the request again"}
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	return nil
@@ -149,7 +149,7 @@ func check(r *http.Request) *refusal {
 func checkExpect(r *http.Request) *refusal {
 	if len(r.Header.Values("Expect")) > 0 {
 		return &refusal{http.StatusExpectationFailed, "expect",
-			"the Expect header is not served, because the audit log would not show the answer: send the request without it"}
+			"the Expect header is not supported, because the audit log would not record the response: send the request without it"}
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func checkExpect(r *http.Request) *refusal {
 func checkURI(r *http.Request) *refusal {
 	if len(r.RequestURI) > maxURI {
 		return &refusal{http.StatusRequestURITooLong, "uri",
-			fmt.Sprintf("the URI has %d bytes, and its audit event could be dropped for it: send at most %d", len(r.RequestURI), maxURI)}
+			fmt.Sprintf("the URI has %d bytes, and its audit event could be dropped as too large: send at most %d", len(r.RequestURI), maxURI)}
 	}
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 		return &refusal{http.StatusBadRequest, "query",
@@ -210,12 +210,12 @@ func checkSite(r *http.Request) *refusal {
 	for _, site := range sites {
 		if site != "same-origin" && site != "none" {
 			return &refusal{http.StatusForbidden, "foreign-page",
-				"a web page of another site sent this in your name: nothing was done; if you meant it, use the dashboard itself or kubectl"}
+				"a web page of another site sent this request, so it was rejected: use the dashboard or kubectl"}
 		}
 	}
 	if len(sites) == 0 && len(r.Header.Values("Origin")) > 0 {
 		return &refusal{http.StatusForbidden, "no-tls",
-			"the browser does not say which page sent this, because the page came without TLS: serve the dashboard over HTTPS"}
+			"the browser sent no Sec-Fetch-Site header because the page was served without TLS: serve the dashboard over HTTPS"}
 	}
 	return nil
 }
@@ -224,7 +224,7 @@ func checkSite(r *http.Request) *refusal {
 // names that would take headers off the request.
 func checkConnection(r *http.Request) *refusal {
 	no := &refusal{http.StatusBadRequest, "connection",
-		"the Connection header may say close or keep-alive, and nothing may ask for an upgrade, because the audit log would not show the answer"}
+		"the Connection header must be close or keep-alive, without an upgrade, because the audit log would not record the response"}
 	if len(r.Header.Values("Upgrade")) > 0 {
 		return no
 	}
@@ -252,7 +252,7 @@ func checkIdentity(r *http.Request) *refusal {
 	encoded, err := json.Marshal(identity)
 	if err != nil || len(encoded) > maxIdentity {
 		return &refusal{http.StatusBadRequest, "identity",
-			fmt.Sprintf("the user's UID, groups and extras take %d bytes, and the audit event could be dropped for them: "+
+			fmt.Sprintf("the user's UID, groups and extras take %d bytes, and the audit event could be dropped as too large: "+
 				"log in with, or impersonate, fewer groups, of at most %d bytes in all", len(encoded), maxIdentity)}
 	}
 	return nil
@@ -262,7 +262,7 @@ func checkIdentity(r *http.Request) *refusal {
 func checkForwarded(r *http.Request) *refusal {
 	if n := len(strings.Join(r.Header.Values("X-Forwarded-For"), ",")); n > maxForwarded {
 		return &refusal{http.StatusBadRequest, "forwarded",
-			fmt.Sprintf("the X-Forwarded-For header has %d bytes, and the audit event could be dropped for it: send at most %d", n, maxForwarded)}
+			fmt.Sprintf("the X-Forwarded-For header has %d bytes, and the audit event could be dropped as too large: send at most %d", n, maxForwarded)}
 	}
 	return nil
 }
@@ -288,7 +288,7 @@ func checkAuditID(r *http.Request) *refusal {
 func checkDryRun(r *http.Request) *refusal {
 	for name := range r.URL.Query() {
 		if name != "dryRun" && strings.EqualFold(strings.NewReplacer("-", "", "_", "").Replace(name), "dryRun") {
-			return &refusal{http.StatusBadRequest, "query", fmt.Sprintf("the parameter %q of the URI is none: it is dryRun=All; nothing was written", name)}
+			return &refusal{http.StatusBadRequest, "query", fmt.Sprintf("the parameter %q of the URI is unknown: use dryRun=All; nothing was written", name)}
 		}
 	}
 	return nil
@@ -317,7 +317,7 @@ func checkBody(r *http.Request) *refusal {
 // that is answered in.
 func checkAccept(r *http.Request) *refusal {
 	no := &refusal{http.StatusNotAcceptable, "accept",
-		"the answer is the whole object, in JSON or YAML: send Accept: application/json, without as, g or v"}
+		"the response must be the whole object, in JSON or YAML: send Accept: application/json, without as, g or v"}
 	chosen := ""
 	for element := range strings.SplitSeq(strings.Join(r.Header.Values("Accept"), ","), ",") {
 		if element = strings.TrimSpace(element); element == "" {

@@ -28,7 +28,7 @@ type failure struct {
 
 func (f *failure) Error() string { return "the webhook " + f.text }
 
-func malformed(text string) error { return &failure{"malformed", "answered what " + text} }
+func malformed(text string) error { return &failure{"malformed", "returned a response that " + text} }
 
 // A question is a request and what reads the answer to it.
 type question struct {
@@ -45,14 +45,14 @@ func (c *Clients) ask(ctx context.Context, q question) (err error) {
 	defer func() { c.metrics.observe(q, began, err) }()
 	body, err := json.Marshal(q.request)
 	if err != nil {
-		return &failure{"malformed", "cannot be asked: the request is no JSON"}
+		return &failure{"malformed", "cannot be called: the request is not valid JSON"}
 	}
 	if len(body) > q.maxRequest {
-		return &failure{"oversized", fmt.Sprintf("cannot be asked: the request has %d bytes, more than the %d that are allowed", len(body), q.maxRequest)}
+		return &failure{"oversized", fmt.Sprintf("cannot be called: the request has %d bytes, more than the %d that are allowed", len(body), q.maxRequest)}
 	}
 	places, _ := c.places.LoadOrStore(q.kind, semaphore.NewWeighted(maxQuestions))
 	if !places.(*semaphore.Weighted).TryAcquire(1) {
-		return &failure{"busy", "is not asked: it has not answered others yet"}
+		return &failure{"busy", "was not called: too many requests are pending"}
 	}
 	defer places.(*semaphore.Weighted).Release(1)
 	client, err := newClient(q.to, c.dial)
@@ -83,7 +83,7 @@ func post(ctx context.Context, client *http.Client, url string, body []byte, lim
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, &failure{"status", fmt.Sprintf("answered with status %d, not 200", response.StatusCode)}
+		return nil, &failure{"status", fmt.Sprintf("returned status %d, not 200", response.StatusCode)}
 	}
 	if media, _, err := mime.ParseMediaType(response.Header.Get("Content-Type")); err != nil || media != contentType {
 		return nil, malformed("is not of Content-Type " + contentType)
@@ -93,7 +93,7 @@ func post(ctx context.Context, client *http.Client, url string, body []byte, lim
 		return nil, explain(ctx, err)
 	}
 	if len(answer) > limit {
-		return nil, &failure{"oversized", fmt.Sprintf("answered more than the %d bytes that are allowed", limit)}
+		return nil, &failure{"oversized", fmt.Sprintf("returned more than the %d bytes that are allowed", limit)}
 	}
 	return answer, nil
 }
@@ -104,7 +104,7 @@ func decode(body []byte, answer any, head *Head, asked Head, kind string) error 
 	strict, err := kjson.UnmarshalStrict(body, answer)
 	switch {
 	case err != nil:
-		return malformed("is no JSON object of the kind " + kind)
+		return malformed("is not a JSON object of the kind " + kind)
 	case len(strict) > 0:
 		return malformed("has fields that a " + kind + " does not have, or has one twice")
 	case head.APIVersion != APIVersion || head.Kind != kind:
@@ -125,17 +125,17 @@ func explain(ctx context.Context, err error) error {
 	var timeout net.Error
 	switch {
 	case ctx.Err() != nil, errors.As(err, &timeout) && timeout.Timeout():
-		return &failure{"timeout", "did not answer in time"}
+		return &failure{"timeout", "timed out"}
 	case errors.As(err, &authority):
-		return &failure{"untrusted", "has a certificate that none of the authorities it may be signed by has signed"}
+		return &failure{"untrusted", "has a certificate signed by an unknown CA"}
 	case errors.As(err, &name):
-		return &failure{"untrusted", "has a certificate for another name than its own"}
+		return &failure{"untrusted", "has a certificate for a different name"}
 	case errors.As(err, &invalid):
-		return &failure{"untrusted", "has a certificate that is not valid, or not now"}
+		return &failure{"untrusted", "has a certificate that is invalid or expired"}
 	case errors.As(err, &lookup):
 		return &failure{"unreachable", "cannot be reached: its name does not resolve"}
 	case errors.As(err, &network) && network.Op == "dial":
 		return &failure{"unreachable", "cannot be reached"}
 	}
-	return &failure{"broken", "broke off, or does not speak HTTPS"}
+	return &failure{"broken", "closed the connection, or does not speak HTTPS"}
 }

@@ -93,7 +93,7 @@ func (c *Clients) Accounts(ctx context.Context, to Config, app Application) ([]A
 func (c *Clients) Format(ctx context.Context, kind string, to Config, format, username, password string) (string, error) {
 	head := newHead(KindFormatRequest)
 	if password == "" || !utf8.ValidString(password) { // JSON would make another password of it
-		return "", &failure{"malformed", "cannot be asked: the password is empty or not UTF-8"}
+		return "", &failure{"malformed", "cannot be called: the password is empty or not UTF-8"}
 	}
 	var answer FormatAnswer
 	err := c.ask(ctx, question{
@@ -124,7 +124,7 @@ func checkStored(stored string) error {
 	case len(stored) > maxStored:
 		return malformed(fmt.Sprintf("has a stored form of %d characters, more than the %d that are allowed", len(stored), maxStored))
 	case strings.ContainsFunc(stored, func(r rune) bool { return r < ' ' || r > '~' }), stored != strings.TrimSpace(stored):
-		return malformed("has a stored form with characters other than printable ASCII, or blanks about it")
+		return malformed("has a stored form with characters other than printable ASCII, or surrounding spaces")
 	}
 	return nil
 }
@@ -169,10 +169,10 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	return &metrics{
 		requests: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "mintlog_webhook_requests_total",
-			Help: "Questions to webhooks of definitions, by the definition's kind, purpose (accounts, format) and result: ok, timeout, unreachable, untrusted, broken, status, malformed, oversized, busy (too many others of its kind wait).",
+			Help: "Requests to definition webhooks, by the definition's kind, purpose (accounts, format) and result: ok, timeout, unreachable, untrusted, broken, status, malformed, oversized, busy (too many pending requests).",
 		}, []string{"kind", "purpose", "result"}),
 		seconds: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "mintlog_webhook_request_duration_seconds", Help: "Time that webhooks of definitions took to answer, or to fail.",
+			Name: "mintlog_webhook_request_duration_seconds", Help: "Duration of requests to definition webhooks.",
 			Buckets: prometheus.ExponentialBuckets(0.002, 2, 13),
 		}, []string{"kind", "purpose"}),
 	}

@@ -192,51 +192,51 @@ func TestAnythingButAGoodAnswerFailsIsAskedForOnceAndIsNotQuoted(t *testing.T) {
 		assert.Equal(t, int32(1), h.asked.Load(), want)
 	}
 	for _, status := range []int{201, 202, 400, 403, 404, 429, 500, 503} {
-		f(echo(status, "application/json", good), fmt.Sprintf("answered with status %d, not 200", status))
+		f(echo(status, "application/json", good), fmt.Sprintf("returned status %d, not 200", status))
 	}
-	f(echo(204, "application/json", ""), "answered with status 204, not 200")
+	f(echo(204, "application/json", ""), "returned status 204, not 200")
 	for _, status := range []int{301, 302, 307, 308} {
 		f(func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "/elsewhere/"+plaintext, status)
-		}, fmt.Sprintf("answered with status %d, not 200", status))
+		}, fmt.Sprintf("returned status %d, not 200", status))
 	}
-	f(echo(200, "text/plain", good), "answered what is not of Content-Type application/json")
-	f(echo(200, "application/jsonx", good), "answered what is not of Content-Type application/json")
-	f(echo(200, "", good), "answered what is not of Content-Type application/json")
-	const noJSON = "answered what is no JSON object of the kind FormatAnswer"
+	f(echo(200, "text/plain", good), "returned a response that is not of Content-Type application/json")
+	f(echo(200, "application/jsonx", good), "returned a response that is not of Content-Type application/json")
+	f(echo(200, "", good), "returned a response that is not of Content-Type application/json")
+	const noJSON = "returned a response that is not a JSON object of the kind FormatAnswer"
 	f(echo(200, "application/json", ""), noJSON)
 	f(echo(200, "application/json", plaintext), noJSON)
-	f(echo(200, "application/json", "null"), "answered what is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
+	f(echo(200, "application/json", "null"), "returned a response that is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
 	f(echo(200, "application/json", "["+good+"]"), noJSON)
 	f(echo(200, "application/json", good+good), noJSON)
 	f(echo(200, "application/json", good+"x"), noJSON)
 	f(echo(200, "application/json", good[:len(good)-1]), noJSON)
 	f(echo(200, "application/json", head+`,"stored":7}`), noJSON)
 	f(echo(200, "application/json", head+`,"stored":["`+plaintext+`"]}`), noJSON)
-	const strict = "answered what has fields that a FormatAnswer does not have, or has one twice"
+	const strict = "returned a response that has fields that a FormatAnswer does not have, or has one twice"
 	f(echo(200, "application/json", head+`,"stored":"x","`+plaintext+`":1}`), strict)
 	f(echo(200, "application/json", head+`,"stored":"x","stored":"y"}`), strict)
 	f(echo(200, "application/json", head+`,"Stored":"x"}`), strict)
-	f(echo(200, "application/json", strings.Replace(good, "FormatAnswer", "FormatRequest", 1)), "answered what is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
-	f(echo(200, "application/json", strings.Replace(good, "v1alpha1", "v1", 1)), "answered what is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
-	f(echo(200, "application/json", strings.Replace(good, "UID", plaintext, 1)), "answered what does not repeat the uid of the request")
-	f(echo(200, "application/json", head+`}`), "answered what has no stored form")
-	f(echo(200, "application/json", head+`,"stored":"x\n"}`), "answered what has a stored form with characters other than printable ASCII, or blanks about it")
-	f(echo(200, "application/json", head+`,"stored":" x"}`), "answered what has a stored form with characters other than printable ASCII, or blanks about it")
-	f(echo(200, "application/json", head+`,"stored":"ü"}`), "answered what has a stored form with characters other than printable ASCII, or blanks about it")
-	f(echo(200, "application/json", head+`,"stored":"`+strings.Repeat("x", 4097)+`"}`), "answered what has a stored form of 4097 characters, more than the 4096 that are allowed")
-	f(echo(200, "application/json", good+strings.Repeat(" ", 16<<10)), "answered more than the 16384 bytes that are allowed")
+	f(echo(200, "application/json", strings.Replace(good, "FormatAnswer", "FormatRequest", 1)), "returned a response that is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
+	f(echo(200, "application/json", strings.Replace(good, "v1alpha1", "v1", 1)), "returned a response that is not of the kind FormatAnswer of webhook.credentials.cozystack.io/v1alpha1")
+	f(echo(200, "application/json", strings.Replace(good, "UID", plaintext, 1)), "returned a response that does not repeat the uid of the request")
+	f(echo(200, "application/json", head+`}`), "returned a response that has no stored form")
+	f(echo(200, "application/json", head+`,"stored":"x\n"}`), "returned a response that has a stored form with characters other than printable ASCII, or surrounding spaces")
+	f(echo(200, "application/json", head+`,"stored":" x"}`), "returned a response that has a stored form with characters other than printable ASCII, or surrounding spaces")
+	f(echo(200, "application/json", head+`,"stored":"ü"}`), "returned a response that has a stored form with characters other than printable ASCII, or surrounding spaces")
+	f(echo(200, "application/json", head+`,"stored":"`+strings.Repeat("x", 4097)+`"}`), "returned a response that has a stored form of 4097 characters, more than the 4096 that are allowed")
+	f(echo(200, "application/json", good+strings.Repeat(" ", 16<<10)), "returned more than the 16384 bytes that are allowed")
 	f(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Echo", strings.Repeat(plaintext, 10_000))
 		answer(w, nil)
-	}, "broke off, or does not speak HTTPS")
-	f(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, "broke off, or does not speak HTTPS")
+	}, "closed the connection, or does not speak HTTPS")
+	f(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, "closed the connection, or does not speak HTTPS")
 	f(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, plaintext)
 		_ = http.NewResponseController(w).Flush()
 		panic(http.ErrAbortHandler)
-	}, "broke off, or does not speak HTTPS")
+	}, "closed the connection, or does not speak HTTPS")
 }
 
 func TestAWebhookThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
@@ -254,14 +254,14 @@ func TestAWebhookThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
 		to.Timeout = 100 * time.Millisecond
 		began := time.Now()
 		_, err := format(webhook.New(webhook.Options{}), to)
-		require.EqualError(t, err, "the webhook did not answer in time")
+		require.EqualError(t, err, "the webhook timed out")
 		assert.Less(t, time.Since(began), 2*time.Minute)
 
 		to.Timeout = 5 * time.Minute
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		_, err = webhook.New(webhook.Options{}).Format(ctx, "Wiki", to, "argon2id", "app", plaintext)
 		cancel()
-		require.EqualError(t, err, "the webhook did not answer in time", "the caller's deadline counts as well")
+		require.EqualError(t, err, "the webhook timed out", "the caller's deadline counts as well")
 		assert.Less(t, time.Since(began), 4*time.Minute)
 	}
 }
@@ -281,7 +281,7 @@ func TestAWebhookThatHangsHoldsUpItsOwnKindAlone(t *testing.T) {
 	for hanging.asked.Load()+int32(refused) < many {
 		select {
 		case err := <-results:
-			require.ErrorContains(t, err, "has not answered others yet")
+			require.ErrorContains(t, err, "too many requests are pending")
 			refused++
 		case <-time.After(time.Millisecond):
 		}
@@ -305,7 +305,7 @@ func TestAConnectionThatHangsIsGivenUpWithItsQuestion(t *testing.T) {
 		t.Helper()
 		c := webhook.New(webhook.Options{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }})
 		_, err := format(c, to)
-		require.EqualError(t, err, "the webhook did not answer in time")
+		require.EqualError(t, err, "the webhook timed out")
 	}
 	ended := make(chan error, 1)
 	within := func() error {
@@ -375,9 +375,9 @@ func TestOnlyTheGivenAuthoritiesAndTheRightNameAreBelieved(t *testing.T) {
 	}
 	later := time.Now().Add(time.Hour)
 	f("hashes.platform.svc", later, true, "")
-	f("hashes.platform.svc", later, false, "that none of the authorities it may be signed by has signed")
-	f("hashes.other.svc", later, true, "for another name than its own")
-	f("hashes.platform.svc", time.Now().Add(-time.Minute), true, "that is not valid, or not now")
+	f("hashes.platform.svc", later, false, "signed by an unknown CA")
+	f("hashes.other.svc", later, true, "for a different name")
+	f("hashes.platform.svc", time.Now().Add(-time.Minute), true, "that is invalid or expired")
 }
 
 func TestWhatIsNoHTTPSServerIsNotTalkedTo(t *testing.T) {
@@ -395,7 +395,7 @@ func TestWhatIsNoHTTPSServerIsNotTalkedTo(t *testing.T) {
 		}}), webhook.Config{URL: url, Timeout: time.Minute})
 		require.EqualError(t, err, "the webhook "+want)
 	}
-	f(strings.Replace(plain.URL, "http:", "https:", 1), "broke off, or does not speak HTTPS")
+	f(strings.Replace(plain.URL, "http:", "https:", 1), "closed the connection, or does not speak HTTPS")
 	f("https://"+gone, "cannot be reached")
 	f("https://nowhere.invalid", "cannot be reached: its name does not resolve")
 }
@@ -502,7 +502,7 @@ func TestQuestionsAreCountedByTheirResult(t *testing.T) {
 	_, _ = format(c, bad.config())
 	_, _ = accounts(c, bad.config())
 	require.NoError(t, testutil.GatherAndCompare(registry, strings.NewReader(`
-# HELP mintlog_webhook_requests_total Questions to webhooks of definitions, by the definition's kind, purpose (accounts, format) and result: ok, timeout, unreachable, untrusted, broken, status, malformed, oversized, busy (too many others of its kind wait).
+# HELP mintlog_webhook_requests_total Requests to definition webhooks, by the definition's kind, purpose (accounts, format) and result: ok, timeout, unreachable, untrusted, broken, status, malformed, oversized, busy (too many pending requests).
 # TYPE mintlog_webhook_requests_total counter
 mintlog_webhook_requests_total{kind="Wiki",purpose="accounts",result="status"} 1
 mintlog_webhook_requests_total{kind="Wiki",purpose="format",result="ok"} 1

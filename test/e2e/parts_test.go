@@ -277,14 +277,14 @@ func TestInStrictModeNoPasswordChangesBeforeTheAuditLogSaysWhoAsked(t *testing.T
 	assert.True(t, h.awaitBy(t, credential, "jane", "").Status.History[0].Logged)
 
 	before := h.ledger(t, credential)
-	const waits = "the audit log does not say yet who asks"
+	const waits = "the audit log has not recorded this request yet"
 	h.refused(t, http.StatusServiceUnavailable, waits, h.forged(credential))
 	asJane := call{Person: sandbox.TenantRoot, As: "jane", Path: credential + "/mint"}
 	wait.True(t, func() bool { // a log that is late is no word about her
 		answer, err := h.Do(t.Context(), asJane)
 		return err == nil && answer.Code != http.StatusServiceUnavailable
 	})
-	h.refused(t, http.StatusForbidden, "ask under your own name, without --as", asJane)
+	h.refused(t, http.StatusForbidden, "requires a request without --as", asJane)
 	require.NoError(t, ingest.Stop())
 	for _, operation := range []string{"/mint", "/revoke"} {
 		h.refused(t, http.StatusServiceUnavailable, waits, call{Person: sandbox.Jane, Path: credential + operation})

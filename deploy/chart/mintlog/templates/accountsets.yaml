@@ -1,5 +1,6 @@
+{{- include "mintlog.values" . }}
 {{- $usable := list }}
-{{- range $name, $enabled := .Values.definitions | default dict }}
+{{- range $name, $enabled := .Values.definitions }}
 {{- if $enabled }}{{ $usable = append $usable (lower $name) }}{{ end }}
 {{- end }}
 {{- $labels := include "mintlog.labels" (dict "root" . "part" "access") | fromYaml | toJson }}
