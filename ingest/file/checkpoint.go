@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// checkpointVersion is that of the checkpoint's form. A file of another version is not understood.
+// checkpointVersion is that of the checkpoint's form. Version 2 is converted; 1 and 3 were never released.
 const checkpointVersion = 4
 
 // A state is how far a log has been read.
@@ -19,6 +19,10 @@ type state struct {
 	Place *place          `json:"place,omitempty"` // in the file that is being read, or at the end of the one before it
 	Time  time.Time       `json:"time,omitzero"`   // when the last line before Place was written
 	Read  map[string]bool `json:"read,omitempty"`  // rotated files that were read to their end, by name
+
+	// These last until the log's first save, which follows the gap that they cause.
+	Unknown bool     `json:"unknown,omitempty"` // the position was lost with a damaged checkpoint
+	Unread  []string `json:"unread,omitempty"`  // rotated files that 0.1.0 had yet to read; "" for a lost one without a name
 }
 
 // checkpoints keeps the states of all logs of a Tailer, by path, in one file.
@@ -30,6 +34,9 @@ type checkpoints struct {
 	mu      sync.Mutex
 	states  map[string]state
 	unsaved time.Time // since when the file is older than states; zero if it is not
+
+	damage    error // why the file was unusable at startup, until that is reported
+	recovered bool  // states came from the backup copy
 }
 
 type checkpointFile struct {
@@ -38,7 +45,7 @@ type checkpointFile struct {
 }
 
 // errForeign says that a file is no checkpoint: damaged, or somebody else's.
-var errForeign = fmt.Errorf("not a checkpoint of version %d", checkpointVersion)
+var errForeign = errors.New("not a valid checkpoint")
 
 // loadCheckpoints reads the file at path. With errForeign the checkpoints are empty and can be used: every log is read
 // anew.
@@ -51,6 +58,14 @@ func loadCheckpoints(path string, now func() time.Time) (*checkpoints, error) {
 	if err == nil {
 		c.states, err = parseCheckpoint(text)
 	}
+	if errors.Is(err, errForeign) {
+		if c.damage, c.recovered = err, c.recoverFromBackup(); c.recovered {
+			return c, nil
+		}
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		err = fmt.Errorf("%w; run mintlog as the user that wrote it, or run 'chown -R %d %s'", err, os.Getuid(), filepath.Dir(path))
+	}
 	if err != nil {
 		return c, fmt.Errorf("reading the checkpoint %s: %w", path, err)
 	}
@@ -59,10 +74,20 @@ func loadCheckpoints(path string, now func() time.Time) (*checkpoints, error) {
 
 func parseCheckpoint(text []byte) (map[string]state, error) {
 	var file checkpointFile
-	if err := json.Unmarshal(text, &file); err != nil {
+	err := json.Unmarshal(text, &file) // sets Version even if the rest has another shape
+	switch {
+	case file.Version > checkpointVersion:
+		return map[string]state{}, fmt.Errorf("version %d was written by a newer release of mintlog, and this one reads up to %d: "+
+			"run that release, or delete the file to read all logs again", file.Version, checkpointVersion)
+	case file.Version == 2:
+		file.Logs, err = parseVersion2(text)
+	case file.Version != checkpointVersion:
+		file.Logs = nil
+	}
+	if err != nil {
 		return map[string]state{}, fmt.Errorf("%w: %w", errForeign, err)
 	}
-	if file.Version != checkpointVersion || file.Logs == nil {
+	if file.Logs == nil {
 		return map[string]state{}, errForeign
 	}
 	return file.Logs, nil
@@ -115,6 +140,7 @@ func (c *checkpoints) save() error {
 		c.mu.Unlock()
 		return fmt.Errorf("writing the checkpoint: %w", err)
 	}
+	_ = os.WriteFile(c.path+backupSuffix, text, 0o600) // without the copy, damage is reported as a gap
 	return nil
 }
 

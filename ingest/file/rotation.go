@@ -75,7 +75,7 @@ func (f *follower) listing() ([]backup, error) {
 	list, listErr := backups(f.path)
 	if err == nil {
 		if !info.Mode().IsRegular() {
-			return nil, fmt.Errorf("%s is no regular file", f.path)
+			return nil, fmt.Errorf("%s must be a regular file", f.path)
 		}
 		list = append(list, backup{path: f.path, info: info})
 	}
@@ -138,10 +138,17 @@ func (f *follower) compressedSince(s *segment) bool {
 
 // resume takes up the log where the checkpoint has it.
 func (f *follower) resume() error {
+	f.tailer.reportDamage()
 	s := f.tailer.checkpoints.get(f.path)
 	f.seen, f.last = s.Time, s.Place
 	if s.Read != nil {
 		f.read = maps.Clone(s.Read)
+	}
+	if s.Unknown {
+		f.gone("the checkpoint was damaged, so events before the oldest remaining line may not have been read", 0)
+	}
+	if err := f.checkUnread(s.Unread); err != nil {
+		return err
 	}
 	if s.Place == nil {
 		return nil

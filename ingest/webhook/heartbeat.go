@@ -43,9 +43,9 @@ func (r *Receiver) keepBeating(ctx context.Context) {
 		if failed := err != nil && ctx.Err() == nil; failed != failing {
 			failing = failed
 			if failed {
-				r.options.Log.Error("It cannot be noted that events are received, or when they were not; trying again", "error", err)
+				r.options.Log.Error("Cannot record the webhook heartbeat; retrying", "error", err)
 			} else {
-				r.options.Log.Info("It is noted again that events are received")
+				r.options.Log.Info("The webhook heartbeat is recorded again")
 			}
 		}
 		select {
