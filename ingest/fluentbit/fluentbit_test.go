@@ -81,17 +81,18 @@ func TestWhatCannotBeUsedIsCountedNeverQuotedAndSpoilsNoOther(t *testing.T) {
 	good := record("log", line("1"))
 	for rest, reason := range map[string]string{
 		string(record("log", strings.Replace(line("hunter2"), `"jane"`, `["jane"]`, 1))): "malformed",
-		string(record("auditID", "hunter2")):                                             parsed,
-		"\x07":                                                                           parsed,
-		"\x92\x07":                                                                       unreadable,
-		"\xc1":                                                                           unreadable,
-		"\xdb\xff\xff\xff\xffhunter2":                                                    unreadable,
-		strings.Repeat("\x91", 300_000):                                                  unreadable,
-		strings.Repeat("\xdd\xff\xff\xff\xff", 10_000):                                   unreadable,
+		string(record("message", line("hunter2"))):                                       parsed,
+		string(msgp.AppendString(nil, line("hunter2"))):                                  parsed,
+		"\x92\x07":                      unreadable,
+		"\xc1":                          unreadable,
+		"\xdb\xff\xff\xff\xffhunter2":   unreadable,
+		strings.Repeat("\x91", 300_000): unreadable,
+		strings.Repeat("\xdd\xff\xff\xff\xff", 10_000): unreadable,
 	} {
 		p := &publisher{}
 		o, log := output(t, p)
-		require.NoError(t, o.Flush(t.Context(), "audit.x", append(bytes.Clone(good), rest...)))
+		err := o.Flush(t.Context(), "audit.x", append(bytes.Clone(good), rest...))
+		assert.Equal(t, reason == "malformed", err == nil, "only a chunk that could be read is acknowledged: %.20q", rest)
 		assert.Len(t, p.ids, 1)
 		assert.Equal(t, 1.0, testutil.ToFloat64(o.metrics.unused.WithLabelValues(reason)), fmt.Sprintf("%.20q", rest))
 		assert.Contains(t, log.String(), "reason="+reason)

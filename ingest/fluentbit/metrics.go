@@ -10,7 +10,7 @@ import (
 // Why a part of a chunk was not used, beside the reasons of ingest.DecodeError.
 const (
 	unreadable = "unreadable" // what follows the place in a chunk at which it stops being msgpack
-	parsed     = "parsed"     // a record without its line, as a parser leaves it
+	parsed     = "parsed"     // a record with neither a line nor the fields of an audit event
 )
 
 type metrics struct {
@@ -32,14 +32,14 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 		return c
 	}
 	return &metrics{
-		chunks:      counter("chunks_total", "Chunks done with: every event of ours in them is durably published."),
-		retried:     counter("retried_chunks_total", "Chunks handed back to Fluent Bit, which comes with them again."),
-		foreign:     counter("foreign_chunks_total", "Chunks let pass unread because their tag is not that of an audit log."),
-		records:     counter("records_total", "Records in chunks done with, ours and others."),
-		matched:     counter("matched_events_total", "Events in them that are requests for mints and revokes, or writes of account Secrets."),
-		published:   counter("published_events_total", "Events whose publication was acknowledged, repetitions among them."),
-		unused:      vector("unused_total", "Parts of chunks done with that could have been such an event and cannot be used."),
-		unusedBytes: vector("unused_bytes_total", "Bytes of those parts."),
+		chunks:      counter("chunks_total", "Chunks acknowledged after all their relevant events were published."),
+		retried:     counter("retried_chunks_total", "Chunks returned to Fluent Bit for a retry."),
+		foreign:     counter("foreign_chunks_total", "Chunks ignored because their tag lacks the tag_prefix."),
+		records:     counter("records_total", "Records in acknowledged chunks."),
+		matched:     counter("matched_events_total", "Mint and revoke requests and account Secret writes in acknowledged chunks."),
+		published:   counter("published_events_total", "Events that the stream acknowledged, duplicates included."),
+		unused:      vector("unused_total", "Possibly relevant records that could not be decoded; the reasons unreadable and parsed count every retry."),
+		unusedBytes: vector("unused_bytes_total", "Bytes of records that could not be decoded."),
 	}
 }
 
@@ -49,7 +49,11 @@ func (m *metrics) done(c *contents) {
 	m.records.Add(float64(c.records))
 	m.matched.Add(float64(len(c.events)))
 	m.published.Add(float64(len(c.events)))
-	for _, u := range c.unused {
+	m.countUnused(c.unused)
+}
+
+func (m *metrics) countUnused(list []unused) {
+	for _, u := range list {
 		m.unused.WithLabelValues(u.reason).Inc()
 		m.unusedBytes.WithLabelValues(u.reason).Add(float64(u.bytes))
 	}

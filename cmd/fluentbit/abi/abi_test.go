@@ -140,7 +140,7 @@ func TestThePluginChangesNoStream(t *testing.T) {
 	h.exit(0)
 }
 
-func TestNoHostileChunkStopsThePluginOrIsAnError(t *testing.T) {
+func TestNoHostileChunkStopsThePluginAndNoUnreadableOneIsAcknowledged(t *testing.T) {
 	t.Parallel()
 	server := natsserver.Start(t)
 	s := openStream(t, server.URL())
@@ -175,9 +175,13 @@ func TestNoHostileChunkStopsThePluginOrIsAnError(t *testing.T) {
 		"a line of 64 beginnings":        marked([]any{1, map[string]any{"log": strings.Repeat(`{"kind":"Event",`, 64) + mark}}),
 		"what anything else would write": []byte("GET / HTTP/1.1\r\n" + mark),
 	}
+	readable := map[string]bool{
+		"nothing": true, "fields of the wrong types": true, "200,000 small records": true,
+		"a line that is no JSON": true, "a line of 64 beginnings": true,
+	}
 	i := 1
 	for name, chunk := range chunks {
-		assert.Equal(t, done, h.flush(0, append(records(i, i+1), chunk...)), name)
+		assert.Equal(t, readable[name], h.flush(0, append(records(i, i+1), chunk...)) == done, name)
 		i++
 	}
 	require.Equal(t, done, h.flush(0, records(i, i+1)), "it lives on")

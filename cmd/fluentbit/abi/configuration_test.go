@@ -81,9 +81,13 @@ func TestMintlogsOwnInputHoldsUpNoOtherLogAndRotatedFilesReachVictoriaLogsOnce(t
 	assert.NotEqual(t, own["db"], others["db"])
 	assert.NotEqual(t, "filesystem", others["storage.type"])
 	assert.False(t, strings.HasPrefix(own["tag"], strings.TrimSuffix(http["match"], "*")), "what waits for the stream is mintlog's alone")
-	match, err := filepath.Match(others["exclude_path"], "/var/log/audit/kube/audit-2026-08-21T10-00-00.000.log")
-	require.NoError(t, err)
-	assert.True(t, match, "a rotated file is read a second time")
+	for name, rotated := range map[string]bool{
+		"audit-2026-08-21T10-00-00.000.log": true, "kube-apiserver-2026-08-21T10-00-00.000.log": true, "audit.log": false, "kube-apiserver.log": false,
+	} {
+		excluded, err := filepath.Match(others["exclude_path"], "/var/log/audit/kube/"+name)
+		require.NoError(t, err)
+		assert.Equal(t, rotated, excluded, name)
+	}
 
 	parser := one(t, sections(t, "parsers.conf"), "PARSER", "name", others["parser"])
 	assert.Equal(t, "On", parser["time_keep"])
@@ -97,6 +101,8 @@ func TestMintlogsFilterLetsEveryLineOfOursPass(t *testing.T) {
 	pattern := regexp.MustCompile(expression)
 	assert.Regexp(t, pattern, line(1))
 	assert.Regexp(t, pattern, `"objectRef":{"resource":"secrets","name":"postgres-orders.app`+event.AccountSecretSuffix+`"`)
+	assert.Regexp(t, pattern, `"objectRef":{"resource":"kmssecrets","apiGroup":"`+event.KMSGroup+`"}`)
+	assert.Regexp(t, pattern, `"verb":"deletecollection","objectRef":{"resource":"secrets"}`)
 	assert.NotRegexp(t, pattern, `"objectRef":{"resource":"pods","name":"x"}`)
 }
 

@@ -76,11 +76,11 @@ func Configure(property func(key string) string) (Configuration, error) {
 func (c *Configuration) validate() error {
 	switch {
 	case c.Address == "":
-		return errors.New("address is needed: the URL of the NATS with the stream")
+		return errors.New("address is required: the URL of the NATS server")
 	case !nodeName.MatchString(c.Name):
-		return errors.New("node: it is a name of letters, digits, '.', '_' and '-', of 253 characters at most")
+		return errors.New("node: must be a name of letters, digits, '.', '_' and '-', of 253 characters at most")
 	case c.Timeout < minTimeout || c.Timeout > maxTimeout:
-		return fmt.Errorf("timeout: it is between %s and %s", minTimeout, maxTimeout)
+		return fmt.Errorf("timeout: must be between %s and %s", minTimeout, maxTimeout)
 	}
 	for _, address := range strings.Split(c.Address, ",") {
 		if err := checkAddress(strings.TrimSpace(address)); err != nil {
@@ -93,7 +93,7 @@ func (c *Configuration) validate() error {
 		}
 	}
 	if c.CredentialsFile != "" && c.NKeyFile != "" {
-		return errors.New("nkey_file: credentials_file says already who this is")
+		return errors.New("nkey_file and credentials_file are mutually exclusive")
 	}
 	return errors.Join(checkFile("credentials_file", c.CredentialsFile), checkFile("nkey_file", c.NKeyFile))
 }
@@ -112,11 +112,11 @@ func checkFile(key, name string) error {
 func checkAddress(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" {
-		return errors.New("address: it is a URL like nats://nats.cozy-mintlog:4222")
+		return errors.New("address: must be a URL such as nats://nats.cozy-mintlog:4222")
 	}
 	switch u.Scheme {
 	case "nats", "tls", "ws", "wss":
 		return nil
 	}
-	return errors.New("address: its scheme is nats, tls, ws or wss")
+	return errors.New("address: the scheme must be nats, tls, ws or wss")
 }

@@ -53,7 +53,7 @@ func Open(c Configuration, log *slog.Logger) (*Instance, error) {
 func (i *Instance) serveMetrics(address string, registry *prometheus.Registry, log *slog.Logger) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		log.Error("Metrics are not served", "error", err)
+		log.Error("Cannot serve metrics", "error", err)
 		return
 	}
 	mux := http.NewServeMux()
@@ -61,7 +61,7 @@ func (i *Instance) serveMetrics(address string, registry *prometheus.Registry, l
 	i.metrics = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		if err := i.metrics.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("Metrics are not served any more", "error", err)
+			log.Error("The metrics server stopped", "error", err)
 		}
 	}()
 }
