@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -78,20 +79,19 @@ there within 30 seconds. With -o json it prints one object per line.`,
 }
 
 // readGaps returns the gaps that the projector copied to the mintlog-seals ConfigMap.
-func (f *clusterFlags) readGaps(ctx context.Context) (list []gap.Gap, err error) {
+func (f *clusterFlags) readGaps(ctx context.Context) ([]gap.Gap, error) {
 	mintlog, err := f.findInstallation(ctx, "gaps")
 	if err != nil {
 		return nil, err
 	}
-	record, err := mintlog.record(ctx)
+	record, err := mintlog.seals(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if record.Data[gapsKey] == "" {
-		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", sealsRecord)
+	if !record.HasGaps {
+		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", seals.ConfigMapName)
 	}
-	err = readRecord(record, gapsKey, &list)
-	return list, err
+	return record.Gaps, nil
 }
 
 func printGapsJSON(out io.Writer, list []gap.Gap) error {
