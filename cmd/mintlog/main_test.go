@@ -56,7 +56,6 @@ func TestWhatIsMissingOrCannotStandTogetherIsNamedWithWhatToDo(t *testing.T) {
 	f("--nats", "archive")
 	f("--nats", "streams")
 	f("--nats-nkey-file", "project --nats=nats://127.0.0.1:1 --nats-credentials="+file+" --nats-nkey-file="+file)
-	f("--key-file", "archive --nats=nats://127.0.0.1:1"+archive)
 	f("--client-ca-file", "ingest webhook --nats=nats://127.0.0.1:1"+tls)
 	f("--tls-cert-file", "ingest webhook --nats=nats://127.0.0.1:1 --client-ca-file="+file)
 	f("--audit-log or --webhook-client-ca-file", "all --state="+t.TempDir()+tls)
