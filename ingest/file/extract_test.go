@@ -109,3 +109,14 @@ func TestTheLagGrowsWhilePublishingIsRetried(t *testing.T) {
 	require.Len(t, b.recorder.ids(), 5)
 	require.Zero(t, testutil.ToFloat64(tailer.metrics.lag))
 }
+
+func TestAnOrdinaryBacklogIsNotReadAhead(t *testing.T) {
+	b := newBench(t)
+	for _, e := range auditlog.Mints(noon, 0, 100) {
+		b.append(strings.Join(auditlog.Lines(auditlog.Received(e), e), "\n") + "\n")
+	}
+	f := b.step()
+	defer f.close()
+	require.Nil(t, f.recall)
+	require.Len(t, b.recorder.ids(), 200)
+}

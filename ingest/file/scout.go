@@ -41,6 +41,8 @@ func (f *follower) scoutAhead(ctx context.Context) {
 	for i := range f.batch {
 		if !succeeded(&f.batch[i]) {
 			waiting++
+		} else if _, request := f.batch[i].Operation(); request {
+			waiting-- // its RequestReceived is no sign of a flood: a scout would only publish an ordinary backlog twice
 		}
 	}
 	switch {
