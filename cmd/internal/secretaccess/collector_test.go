@@ -1,0 +1,102 @@
+package secretaccess
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/auditlog"
+)
+
+var (
+	start = time.Date(2026, 5, 4, 8, 0, 0, 0, time.UTC)
+	db    = Query{Namespace: "shop", Name: "db"}
+)
+
+// request always has the same audit ID, as a client may arrange.
+func request(second int, user, verb, name, query string) event.Event {
+	e := auditlog.Write(auditlog.Mint(start, 0), time.Duration(second)*time.Second, user, verb)
+	e.ObjectRef.Namespace, e.ObjectRef.Name, e.RequestURI = "shop", name, "/api/v1/namespaces/shop/secrets"+query
+	return e
+}
+
+func collect(q Query, events ...event.Event) (rows []string) {
+	c := NewCollector(q)
+	for _, e := range events {
+		c.Add(e)
+	}
+	for _, r := range c.Rows(0) {
+		rows = append(rows, fmt.Sprintf("%s %s %s %s %d", r.Access, r.Verb, r.Effect, r.Who, r.Count))
+	}
+	return rows
+}
+
+func TestOrderStagesAndDuplicatesDoNotChangeTheRows(t *testing.T) {
+	started := request(5, "sam", "watch", "", "")
+	started.Stage = responseStarted
+	elsewhere := request(6, "system:node:a", "get", "db", "")
+	elsewhere.SourceIPs = []string{"198.51.100.7"}
+	var events []event.Event
+	for _, e := range []event.Event{
+		request(1, "ada", "get", "db", ""), request(2, "ada", "get", "db", ""), auditlog.Refused(request(2, "eve", "get", "db", "")),
+		request(3, "system:node:a", "get", "db", ""), request(4, "system:node:a", "get", "db", ""), elsewhere,
+		started, request(5, "sam", "watch", "", ""), auditlog.At(started, start), auditlog.Received(request(7, "bo", "patch", "db", "")),
+	} {
+		events = append(events, e, e, auditlog.Received(e))
+	}
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 200 {
+		random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+		require.Equal(t, []string{
+			"Write patch Unknown bo 1", "Read get Done ada 1", "Read get Done ada 1", "Read get Done system:node:a 1", "Read get Done system:node:a 2",
+			"PossibleRead watch Done sam 1", "PossibleRead watch Done sam 1",
+		}, collect(db, events...))
+	}
+}
+
+func TestUnusualRequestsAreClassified(t *testing.T) {
+	f := func(q Query, e event.Event, want ...string) {
+		t.Helper()
+		require.Equal(t, want, collect(q, e))
+	}
+	f(db, request(0, "u", "get", "db", "?dryRun=All"), "Read get Done u 1")
+	f(db, request(0, "u", "deletecollection", "", "?labelSelector=a"), "PossibleWrite deletecollection Done u 1")
+	f(db, request(0, "u", "deletecollection", "", "?dryRun=All"), "PossibleRead deletecollection DryRun u 1")
+	f(db, request(0, "u", "create", "db", "?dryRun=All"))
+	f(db, request(0, "u", "create", "", ""))
+	f(Query{Name: "db-x7k2p"}, request(0, "u", "create", "", ""), "PossibleWrite create Done u 1")
+	f(Query{Name: "db", Denied: true}, auditlog.Refused(request(0, "u", "get", "db", "")), "Read get Refused u 1")
+
+	invalid := request(0, "u", "patch", "db", "")
+	invalid.ResponseStatus.Code = 422
+	f(db, invalid, "PossibleRead patch Refused u 1")
+
+	watch := request(0, "u", "watch", "db", "")
+	watch.StageTimestamp = start.Add(9 * time.Minute)
+	f(Query{Name: "db", Start: start.Add(8 * time.Minute)}, watch, "Read watch Done u 1")
+	f(Query{Name: "db", Start: start.Add(10 * time.Minute)}, watch)
+
+	for _, group := range []string{event.Group, attribution.CozystackGroup} {
+		mint := auditlog.Mint(start, 0)
+		mint.ObjectRef.APIGroup = group
+		f(Query{Name: "postgres-orders.app.account"}, mint, "Write mint Done jane 1")
+		f(Query{Name: "postgres-orders.app"}, mint)
+	}
+}
+
+func TestAPersonIsFoldedOnlyAfterManyRepeats(t *testing.T) {
+	var events []event.Event
+	for n := range maxRepeats + 1 {
+		e := request(n, "ada", "get", "db", "")
+		e.ImpersonatedUser = &event.User{Username: "system:node:a"}
+		events = append(events, e)
+	}
+	require.Equal(t, slices.Repeat([]string{"Read get Done ada 1"}, maxRepeats), collect(db, events[1:]...))
+	require.Equal(t, []string{"Read get Done ada 101"}, collect(db, events...))
+}
