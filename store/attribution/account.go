@@ -62,10 +62,12 @@ func (a *Account) correct(c *Change, logsCommits bool) {
 		if !found && a.shouldList(c) {
 			c.Effect = EffectUndone
 		}
-	case attributed && (c.Commit != nil || c.uncertainCommit || !logsCommits):
+	case attributed && (c.Commit != nil || c.uncertainCommit || c.contested || !logsCommits):
 		c.Effect = EffectDone
 	case unattributed:
 		c.Effect = EffectUnknown
+	case !found && !c.Pending && (c.contested || c.uncertainCommit) && a.shouldList(c):
+		c.Effect = EffectFailed
 	}
 }
 

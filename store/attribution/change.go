@@ -53,6 +53,7 @@ type Change struct {
 	Contradicted bool
 
 	claimed         bool // another change stands for it, as its request or as a better copy
+	contested       bool // several inconclusive requests could own one commit
 	uncertainCommit bool // mintlog tried to commit it, with an unknown result
 }
 

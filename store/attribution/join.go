@@ -145,7 +145,7 @@ func (j *Joiner) conclude(c *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
 	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
-	if _, ours := c.Event.Operation(); !ours || c.Effect != EffectUnknown || c.Pending {
+	if _, ours := c.Event.Operation(); !ours || c.Effect != EffectUnknown || c.Pending || c.contested {
 		return
 	}
 	switch {
@@ -163,19 +163,25 @@ func (c *Change) pair(related []*Change) {
 			continue
 		}
 		request := commit.requester(related)
-		if request == nil || request != c && commit != c {
+		if request == nil || commit != c && !c.couldOwn(commit) {
 			continue
 		}
 		if commit.Class.Outcome != Succeeded {
-			request.uncertainCommit = true
+			for _, r := range related {
+				r.uncertainCommit = r.uncertainCommit || r.rank() == request.rank() && r.couldOwn(commit)
+			}
 			continue
+		}
+		for _, rival := range related {
+			if rival != request && rival.rank() == request.rank() && rival.couldOwn(commit) {
+				request.contested, rival.contested = true, true
+			}
 		}
 		request.Commit, commit.claimed = &commit.Event, true
 		request.Contradicted = request.Contradicted || commit.Contradicted
 		if commit.Signature == Unsigned && request.Class.Outcome != Succeeded {
 			request.Signature = Unsigned // its effect rests on the commit
 		}
-		return
 	}
 }
 
@@ -193,13 +199,7 @@ func (c *Change) isCommit() bool {
 func (c *Change) requester(related []*Change) (best *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	for _, r := range related {
-		if _, ours := r.Event.Operation(); !ours || r.claimed || r.Commit != nil || !r.Event.Eligible() {
-			continue
-		}
-		if delay := at.Sub(r.Event.RequestReceivedTimestamp); delay > CommitAfter || delay < -CommitBefore {
-			continue
-		}
-		if c.Signature == Unsigned && r.Signature == Signed && hasSignedCommit(related) {
+		if !r.couldOwn(c) || c.Signature == Unsigned && r.Signature == Signed && hasSignedCommit(related) {
 			continue
 		}
 		if best == nil || r.rank() > best.rank() || r.rank() == best.rank() && best.Event.RequestReceivedTimestamp.After(at) {
@@ -207,6 +207,13 @@ func (c *Change) requester(related []*Change) (best *Change) {
 		}
 	}
 	return best
+}
+
+// couldOwn reports whether c is a request that still lacks its commit and is close enough in time to this one.
+func (c *Change) couldOwn(commit *Change) bool {
+	_, ours := c.Event.Operation()
+	delay := commit.Event.RequestReceivedTimestamp.Sub(c.Event.RequestReceivedTimestamp)
+	return ours && !c.claimed && c.Commit == nil && c.Event.Eligible() && delay <= CommitAfter && delay >= -CommitBefore
 }
 
 func hasSignedCommit(related []*Change) bool {

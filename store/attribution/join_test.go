@@ -120,6 +120,15 @@ func TestTheLedgerCorrectsRequests(t *testing.T) {
 	expect(t, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane"}), lost, "jane Mint Failed")
 }
 
+func TestOnlyTheLedgerDecidesBetweenInconclusiveRequestsWithOneAuditID(t *testing.T) {
+	for _, offset := range []time.Duration{time.Microsecond, time.Second} {
+		both := records("", mint("jane", 503), later(mint("ivan", 503), offset), write(auditlog.MintServer, "update"))
+		expect(t, JoinOptions{}, both, "jane Mint Unknown", "ivan Mint Unknown")
+		byJane := Operation{Operation: ledger.Mint, At: noon, By: "jane", ResponseUnknown: true}
+		expect(t, withAccount(testUID, -time.Hour, byJane), both, "jane Mint Done", "ivan Mint Failed")
+	}
+}
+
 func TestADeletionIsNotReportedWhileTheSecretLivesOn(t *testing.T) {
 	deletion, bulk, update := write("ivan", "delete"), write("ivan", "deletecollection"), later(write("olga", "update"), time.Minute)
 	deletion.ObjectRef.UID, deletion.ResponseStatus.Details.UID = "", testUID

@@ -81,7 +81,7 @@ func withActor() pipeline {
 // joined does the work of attribution.Joiner. It gives each row the totals of the rows that share its audit ID, and
 // drops the rows that another one stands for.
 func joined() pipeline {
-	succeeded, eligible := outcome(attribution.Succeeded), outcome(attribution.Succeeded, attribution.Indeterminate)
+	succeeded, received := outcome(attribution.Succeeded), outcome(attribution.Received)
 	ours := isRequest + " " + oneOf("objectRef.apiGroup", event.Group)
 	kept := []string{
 		"_time", "who", "client", "admitted", "objectRef.apiGroup",
@@ -90,10 +90,13 @@ func joined() pipeline {
 	return pipeline{
 		"copy " + annotation(event.PasswordWrittenAnnotation) + " as admitted",
 		"pack_json fields (" + strings.Join(kept, ", ") + ") as event",
+		"stats by (_time, auditID, objectRef.namespace, credential) uniq_values(event) event, count() if (" + isRequest + " -" + received + ") finished",
+		"unroll by (event)",
+		"unpack_json from event",
+		"filter " + outcome(attribution.Succeeded, attribution.Indeterminate) + " or " + received + " finished:=0",
 		"stats by (auditID, objectRef.namespace, credential) " + strings.Join([]string{
 			"uniq_values(event) event",
-			"count() if (" + isRequest + " -" + outcome(attribution.Received) + ") finished",
-			"count() if (" + ours + " " + eligible + ") eligible",
+			"count_uniq(_time) if (" + ours + ") requests",
 			"count() if (" + ours + " " + succeeded + ") succeeded",
 			"count() if (" + isCommit + " " + succeeded + ") commits",
 			"count() if (" + isCommit + " " + outcome(attribution.Indeterminate) + ") uncertain",
@@ -103,9 +106,8 @@ func joined() pipeline {
 		"unroll by (event)",
 		"unpack_json from event",
 		"math (first_request - _time) / 1s as early, (_time - last_request) / 1s as late",
-		"filter " + eligible + " or " + outcome(attribution.Received) + " finished:=0",
 		"filter !(" + byPlatform + " -" + succeeded + ")",
-		fmt.Sprintf("filter !(%s (eligible:>0 or finished:=0) early:<=%g late:<=%g)", isCommit, attribution.CommitBefore.Seconds(), attribution.CommitAfter.Seconds()),
+		fmt.Sprintf("filter !(%s requests:>0 early:<=%g late:<=%g)", isCommit, attribution.CommitBefore.Seconds(), attribution.CommitAfter.Seconds()),
 	}
 }
 
@@ -126,7 +128,7 @@ func described(deadline string) pipeline {
 		}
 	}
 	p = append(p, set("what", "<what>"+attribution.Perhaps,
-		oneOf(attribution.FieldAction, attribution.ActionDeleteUnknown)+" or "+inconclusive+" !("+settled+" commits:>0)"))
+		oneOf(attribution.FieldAction, attribution.ActionDeleteUnknown)+" or "+inconclusive+" !("+settled+" commits:>0 requests:=1)"))
 	for _, k := range []attribution.Kind{attribution.KindMint, attribution.KindRevoke} {
 		p = append(p, set("what", k.Wording().Attempt+" failed", kind(k)+" "+settled+" (succeeded:>0 or commits:=0 uncertain:=0)"))
 	}

@@ -60,6 +60,11 @@ func randomEvents(r *rand.Rand, at time.Time, n int) []event.Event {
 		return []event.Event{e}
 	}
 	events := pick(r, []event.Event{e}, []event.Event{e, auditlog.Received(e)}, []event.Event{auditlog.Received(e)})
+	if r.IntN(3) == 0 { // another user reuses the audit ID
+		rival := auditlog.At(auditlog.Mint(at, n), at.Add(pick(r, -time.Second, time.Second/2)))
+		rival.User.Username, rival.ResponseStatus.Code = "ivan", pick(r, 409, 503)
+		events = append(events, rival)
+	}
 	if r.IntN(2) == 0 {
 		commit := auditlog.Write(e, pick(r, time.Millisecond, time.Millisecond, -4*time.Second-time.Millisecond), auditlog.MintServer, pick(r, "create", "update"))
 		commit.ResponseStatus.Code = pick(r, 200, 200, 200, 409, 504)
