@@ -73,7 +73,7 @@ func TestAnAccountThatHasJustChangedIsNotCompared(t *testing.T) {
 
 func TestRebuildAcceptsHistoriesOfEarlierReleases(t *testing.T) {
 	differences := func(message string, writers ...string) []Rewritten {
-		shown := history.History{Writers: writers, Findings: []history.Finding{{Type: history.FindingMismatch, Revision: 1, Message: message}}}
+		shown := history.History{Writers: writers, Findings: []history.Finding{{Type: history.FindingMismatch, Revision: 2, Message: message}}}
 		secret := secretOf(account("jane"), shown.Encode())
 		secret.Data = map[string][]byte{corev1.BasicAuthPasswordKey: []byte("written directly")}
 		r := NewRebuild(own)

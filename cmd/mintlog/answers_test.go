@@ -70,7 +70,7 @@ func asked(t *testing.T, server, output string, width int, f whoFlags) string {
 	t.Helper()
 	var out bytes.Buffer
 	f.output = output
-	s := &search{whoFlags: &f, archived: archive.New(server, archive.DefaultCluster, nil), mintlog: &installation{namespace: "mintlog"}, out: &out, progress: t.Output(), width: width, now: night}
+	s := &search{whoFlags: &f, source: archive.New(server, archive.DefaultCluster, nil), mintlog: &installation{namespace: "mintlog"}, out: &out, progress: t.Output(), width: width, now: night}
 	q, err := between(f.since, f.until, night)
 	require.NoError(t, err)
 	q.Credential = f.credential
@@ -96,6 +96,7 @@ func TestWhoShowsEveryChangeOfAPasswordNewestFirstAndNothingActsOnTheTerminal(t 
 		return got
 	}
 	f("who.table", "table", 0)
+	f("who.csv", "csv", 0)
 	assert.LessOrEqual(t, printable.Widest(f("who-80.table", "table", 80)), 80)
 	lines := strings.Split(strings.TrimSpace(f("who.json", "json", 0)), "\n")
 	var last answer
@@ -121,6 +122,8 @@ func TestWhoIsNarrowedToAPersonATokenOrWhatWasRefused(t *testing.T) {
 	f("12:50:00", whoFlags{token: "77c1d0aa"})
 	f("12:50:00", whoFlags{token: "JTI=77c1d0aa-8bb1"})
 	f("12:58:00", whoFlags{denied: true})
+	f("13:01:21 13:01:16", whoFlags{limit: 2})
+	f("13:00:56 12:50:00", whoFlags{operations: []string{"revoke", "delete"}})
 	f("13:00:56 12:57:52", whoFlags{since: "12:55", until: "13:00:57"})
 	f("", whoFlags{since: "13:05", credential: "postgres-orders.app"})
 	said := asked(t, server, "table", 0, whoFlags{since: "13:05", credential: "postgres-orders.app"})
@@ -132,7 +135,7 @@ func TestACredentialThatIsNotThereIsAnErrorThatNamesTheOneThatWasMeant(t *testin
 	t.Setenv("KUBECONFIG", "/no/such/file")
 	server := changesOfANight(t)
 	err := run(t, "who", "postgres-orders.ap", "--victorialogs="+server)
-	require.EqualError(t, err, "VictoriaLogs knows no credential postgres-orders.ap; is it postgres-orders.app?")
+	require.EqualError(t, err, "the audit log has no credential postgres-orders.ap; is it postgres-orders.app?")
 	err = run(t, "who", "postgres-orders.app", "-n=tenant-beta", "--victorialogs="+server)
-	require.EqualError(t, err, "VictoriaLogs knows no credential postgres-orders.app in tenant-beta")
+	require.EqualError(t, err, "the audit log has no credential postgres-orders.app in tenant-beta")
 }

@@ -62,6 +62,6 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 	loop := projector.New(projector.Options{Stream: s, Client: c.client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.log.With("part", "projector"), Registerer: p.registry})
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
-		recordSeals(p, s, c.client.CoreV1().ConfigMaps(house.namespace)),
+		recordSeals(p, s, c.client.CoreV1().ConfigMaps(house.namespace), loop.Refold),
 	}, nil
 }

@@ -132,7 +132,7 @@ func TestWhatNobodyAskedMintlogForIsAChangeToo(t *testing.T) {
 	write(11, "system:serviceaccount:kube-system:generic-garbage-collector", "delete", nil)
 	write(12, "mallory", "delete", nil)
 	write(13, "system:serviceaccount:mintlog:accounts", "create", func(e *event.Event) { e.ResponseStatus.Code = 409 })
-	write(14, "system:serviceaccount:mintlogger:mint", "update", nil)
+	write(14, "system:serviceaccount:mintlogger:mint", "update", func(e *event.Event) { e.ObjectRef.UID = "recreated" })
 	require.NoError(t, insert(t, v.archive(), events))
 	v.show()
 	assert.Equal(t, []string{

@@ -202,7 +202,7 @@ func TestAnswersAreReadLineByLineHoweverTheyArrive(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []row{{"a": "1"}, {"a": "2"}}, rows)
 	_, err = read("{\"a\":\"1\"}\n{\"a\":")
-	assert.ErrorContains(t, err, "read the archive's answer")
+	assert.ErrorContains(t, err, "unexpected EOF")
 	err = readRows(strings.NewReader(strings.Repeat("x", maxRow+1)), func(row) error { return nil })
 	assert.ErrorIs(t, err, bufio.ErrTooLong)
 }

@@ -170,6 +170,7 @@ func (c *Change) pair(related []*Change) {
 			for _, r := range related {
 				r.uncertainCommit = r.uncertainCommit || r.rank() == request.rank() && r.couldOwn(commit)
 			}
+			commit.claimed = true
 			continue
 		}
 		for _, rival := range related {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/ed25519"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,8 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/auditlog"
 	"github.com/mintlog/mintlog/test/sandbox"
 	"github.com/mintlog/mintlog/test/sandbox/process"
 	"github.com/mintlog/mintlog/test/victorialogs"
@@ -30,6 +33,8 @@ const (
 		`("objectRef.resource":=secrets "objectRef.name":~"[.]account$"))`
 )
 
+var whoKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+
 // who asks an archive of a platform's whole audit log who rotated what.
 func (b *bencher) who(ctx context.Context) ([]figure, error) {
 	server, err := victorialogs.Run(ctx, b.path("who"), b.path("who.log"), "-retentionPeriod=60d", "-memory.allowedBytes=1GiB")
@@ -38,14 +43,20 @@ func (b *bencher) who(ctx context.Context) ([]figure, error) {
 	}
 	defer server.Kill()
 	fmt.Fprintf(os.Stderr, "filling the archive with %d events\n", whoRows)
-	fillArchive(server.URL)
-	var first, joined, asked, curl []time.Duration
+	if err := fillArchive(ctx, server.URL); err != nil {
+		return nil, err
+	}
+	var first, unchecked, joined, asked, curl []time.Duration
 	for range whoRounds {
-		took, err := firstRow(ctx, server.URL)
+		took, err := firstRow(ctx, server.URL, "Signed", "--public-key="+archive.EncodePublicKey(whoKey.Public().(ed25519.PublicKey)))
 		if err != nil {
 			return nil, err
 		}
 		first = append(first, took)
+		if took, err = firstRow(ctx, server.URL, "Unchecked"); err != nil {
+			return nil, err
+		}
+		unchecked = append(unchecked, took)
 		logsQL := ""
 		client := &http.Client{Transport: sandbox.RoundTripper(func(r *http.Request) (*http.Response, error) {
 			logsQL = formOf(r).Get("query")
@@ -73,7 +84,8 @@ func (b *bencher) who(ctx context.Context) ([]figure, error) {
 		return figure{what, ms(percentile(took, 50)), ms(percentile(curl, 50)), ratio(percentile(took, 50), percentile(curl, 50)), "≤ 1.2"}
 	}
 	return []figure{
-		{"who --since 30d, 1,000 requests among a million events: the first row, median", ms(percentile(first, 50)), "-", "-", "≤ 300 ms"},
+		{"who --since 30d, 1,000 requests among a million events: median time to the first row with signatures checked; beside unchecked",
+			ms(percentile(first, 50)), ms(percentile(unchecked, 50)), ratio(percentile(first, 50), percentile(unchecked, 50)), "≤ 300 ms"},
 		beside("the same, its LogsQL; beside the bare query, both over HTTP", asked),
 		beside("the same, its query, rows read and joined; beside the bare query over HTTP", joined),
 	}, nil
@@ -105,12 +117,13 @@ func askBare(server, query string) error {
 }
 
 // firstRow is how long the command takes to print its first row.
-func firstRow(ctx context.Context, server string) (first time.Duration, err error) {
+func firstRow(ctx context.Context, server, signature string, flags ...string) (first time.Duration, err error) {
 	binary, err := process.Binary("mintlog")
 	if err != nil {
 		return 0, err
 	}
 	command := exec.CommandContext(ctx, binary, "who", "--victorialogs", server, "--since", "30d", "-o", "json")
+	command.Args, command.Env = append(command.Args, flags...), append(os.Environ(), "KUBECONFIG="+os.DevNull)
 	out, err := command.StdoutPipe()
 	if err != nil {
 		return 0, err
@@ -119,9 +132,12 @@ func firstRow(ctx context.Context, server string) (first time.Duration, err erro
 	if err := command.Start(); err != nil {
 		return 0, err
 	}
-	for lines := bufio.NewScanner(out); lines.Scan(); rows++ {
-		if rows == 0 {
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if first == 0 {
 			first = time.Since(began)
+		}
+		if bytes.Contains(lines.Bytes(), []byte(`"signature":"`+signature+`"`)) {
+			rows++
 		}
 	}
 	if err := command.Wait(); err != nil || rows != whoMints {
@@ -131,8 +147,9 @@ func firstRow(ctx context.Context, server string) (first time.Duration, err erro
 }
 
 // fillArchive inserts a platform's audit log of a month as Cozystack's pipeline does: what it reads and writes of pods, and a
-// request with its commit once in a thousand.
-func fillArchive(server string) {
+// request with its commit once in a thousand. Each request is signed in a batch of its own, the worst case for checking.
+func fillArchive(ctx context.Context, server string) error {
+	var mints [][]event.Event
 	begin, step := time.Now().UTC().Add(-whoDays*24*time.Hour), whoDays*24*time.Hour/whoRows
 	var records []map[string]any
 	add := func(at time.Time, id int, verb, user string, object map[string]any) {
@@ -147,9 +164,9 @@ func fillArchive(server string) {
 		at := begin.Add(time.Duration(i) * step)
 		switch i % (whoRows / whoMints) {
 		case 0:
-			add(at, i, "create", "jane", map[string]any{"apiGroup": "credentials.cozystack.io", "resource": "credentials", "subresource": "mint", "namespace": "tenant-acme", "name": "postgres-orders.app"})
-		case 1:
-			add(at.Add(-step+5*time.Millisecond), i-1, "update", "system:serviceaccount:mintlog:mint", map[string]any{"resource": "secrets", "namespace": "tenant-acme", "name": "postgres-orders.app.account"})
+			mint := auditlog.At(auditlog.Mint(begin, i), at.Truncate(time.Microsecond))
+			mints = append(mints, []event.Event{mint, auditlog.Write(mint, 5*time.Millisecond, auditlog.MintServer, "update")})
+		case 1: // the commit
 		default:
 			add(at, i, []string{"get", "update", "patch"}[i%3], fmt.Sprintf("system:serviceaccount:kube-system:controller-%d", i%20),
 				map[string]any{"resource": []string{"pods", "secrets", "configmaps"}[i%3], "namespace": "tenant-acme", "name": fmt.Sprintf("object-%d", i%5000)})
@@ -159,4 +176,6 @@ func fillArchive(server string) {
 			records = nil
 		}
 	}
+	defer victorialogs.Flush(must{}, server)
+	return archive.New(server, archive.DefaultCluster, nil).Import(ctx, whoKey, mints...)
 }

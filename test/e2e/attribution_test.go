@@ -66,8 +66,9 @@ func TestEachPersonListsWhatItMayRead(t *testing.T) {
 	assert.ErrorContains(t, err, "exit status 3")
 	_, err = list(sandbox.Jane, "-A")
 	assert.ErrorContains(t, err, "kubectl credentials list -n NAMESPACE")
-	_, err = shared.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", "get", "credentials", "-A")
-	assert.ErrorContains(t, err, "in one namespace at a time")
+	out, err = shared.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", "get", "credentials", "-A")
+	require.NoError(t, err)
+	assert.Contains(t, out, credential)
 }
 
 func TestOfTwentyConcurrentMintsOfOneRevisionExactlyOneWins(t *testing.T) {

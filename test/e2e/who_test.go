@@ -51,7 +51,7 @@ func TestWhateverLockedAClientOutStandsInTheFirstRow(t *testing.T) {
 			lockOut(t, credential)
 			awaitWho(t, credential, first)
 			wait.For(t, func() error {
-				shown := victorialogs.Who(t, shared.VictoriaLogsURL(), acme, credential)
+				shown := victorialogs.WhoSettled(t, shared.VictoriaLogsURL(), acme, credential)
 				if len(shown) == 0 || !strings.HasPrefix(shown[0], acme+"/"+credential+": "+panel) {
 					return fmt.Errorf("the dashboard shows %q", shown)
 				}
@@ -62,10 +62,10 @@ func TestWhateverLockedAClientOutStandsInTheFirstRow(t *testing.T) {
 			})
 		})
 	}
-	f("lockedbyhand", "Write Done cluster-admin", "written, not by mintlog, by cluster-admin from ", "the present password was not made by mintlog. Make a new one:\n  kubectl credentials mint ", func(t *testing.T, credential string) {
+	f("lockedbyhand", "Write Done cluster-admin", "written, not by mintlog, by cluster-admin from ", "the current password was not set by mintlog. Mint a new one:\n  kubectl credentials mint ", func(t *testing.T, credential string) {
 		shared.patch(t, credential, aPassword)
 	})
-	f("lockedanew", "Create Done system:serviceaccount:mintlog:accounts", "new account, by the platform", "nobody has its password.", func(t *testing.T, credential string) {
+	f("lockedanew", "Create Done system:serviceaccount:mintlog:accounts", "new account, by the platform", "no password has been issued.", func(t *testing.T, credential string) {
 		require.NoError(t, shared.DeleteRelease(t.Context(), acme, strings.TrimSuffix(credential, ".app")))
 		awaitWho(t, credential, "Delete Done system:serviceaccount:kube-system:generic-garbage-collector")
 		shared.application(t, "lockedanew")
@@ -127,7 +127,7 @@ func TestVerifyFindsARowThatWasMadeUpAndHasAForgedHistoryWrittenAnew(t *testing.
 		if err == nil || !slices.Contains(histories, forged{credential}) || !slices.Contains(faults, fault{"Inserted", "tenant-made-up"}) {
 			return fmt.Errorf("what differs is %v and %v: %w", faults, histories, err)
 		}
-		assert.ErrorContains(t, err, "not all is as it was written")
+		assert.ErrorContains(t, err, "verification failed")
 		return nil
 	})
 	wait.Equal(t, right, func() string { return shared.secret(t, credential).Annotations[history.Annotation] })

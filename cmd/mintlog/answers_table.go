@@ -1,0 +1,123 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/store/attribution"
+)
+
+// A line is one change in the table. Names are quoted so that none can pass for another, or for the table's own words.
+type line struct{ when, credential, what, who, from, with, token string }
+
+// unsignedMark follows the description of a change that no signed row confirms.
+const unsignedMark = " (unsigned)"
+
+func newLine(c *attribution.Change, now time.Time) line {
+	e := &c.Event
+	namespace, credential := e.Account()
+	l := line{
+		when: when(e.RequestReceivedTimestamp, now), credential: printable.Word(namespace) + "/" + printable.Word(cmp.Or(credential, "*")),
+		what: c.Describe(), from: "-", with: "-",
+	}
+	switch unrequested := c.Class.Kind() == attribution.KindCommit; {
+	case unrequested && c.Pending:
+		l.who = attribution.NotLoggedYet
+	case unrequested && c.InGap:
+		l.who, l.with = attribution.Nobody, "the request may be in a gap"
+	case unrequested:
+		l.who, l.with = attribution.Nobody, attribution.Intrusion
+	case c.ByPlatform():
+		l.who = attribution.Platform
+	default:
+		l.who, l.from, l.with = actorText(attribution.ActorOf(e)), printable.Word(attribution.Address(e)), programOf(e.UserAgent)
+		if id := []rune(attribution.TokenID(e)); len(id) > 0 {
+			l.token = printable.Word(string(id[:min(8, len(id))]))
+		}
+	}
+	return l
+}
+
+// actorText formats an actor for a terminal.
+func actorText(a attribution.Actor) string {
+	text := printable.Word(a.User)
+	if a.ActingAs != "" {
+		text += ", acting as " + printable.Word(a.ActingAs)
+	}
+	if a.Person != "" {
+		text += " (" + a.PersonSource + ": " + printable.Word(a.Person) + ")"
+	}
+	return text
+}
+
+// programOf formats the product name of a user agent for a terminal.
+func programOf(userAgent string) string {
+	const longest = 40
+	program, _, _ := strings.Cut(userAgent, "/")
+	if len(program) > longest {
+		return printable.Word(strings.ToValidUTF8(program[:longest], "")) + "…"
+	}
+	return printable.Word(program)
+}
+
+// when is a time of today without its day.
+func when(t, now time.Time) string {
+	t = t.In(now.Location())
+	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
+		return t.Format(time.TimeOnly)
+	}
+	return t.Format(time.DateTime)
+}
+
+// widestTable is how wide a table may be where no terminal says: one long name would pad all of it.
+const widestTable = 200
+
+// table is for people: a line for each change or, where that would be too wide, several.
+func table(lines []line, width int) string {
+	if len(lines) == 0 {
+		return ""
+	}
+	several := slices.ContainsFunc(lines, func(l line) bool { return l.credential != lines[0].credential })
+	var rows [][]string
+	for _, l := range append([]line{{"WHEN", "CREDENTIAL", "WHAT", "WHO", "FROM", "WITH", "TOKEN"}}, lines...) {
+		row := []string{l.when, l.credential, l.what, l.who, l.from, l.with, cmp.Or(l.token, "-")}
+		if !several {
+			row = slices.Delete(row, 1, 2)
+		}
+		rows = append(rows, row)
+	}
+	var b strings.Builder
+	_ = printable.WriteTable(&b, rows) // a builder takes everything
+	width = cmp.Or(width, widestTable)
+	if printable.Widest(b.String()) <= width {
+		return b.String()
+	}
+	b.Reset()
+	for _, l := range lines {
+		b.WriteString(l.folded(several, width))
+	}
+	return b.String()
+}
+
+// folded is a line as two: below who did what, from where and with what.
+func (l line) folded(several bool, width int) string {
+	text := l.what + ": " + l.who
+	if several {
+		text = l.credential + "  " + text
+	}
+	text = l.when + "  " + text + "\n"
+	details := l.with
+	if l.from != "-" {
+		details = "from " + l.from + " with " + l.with
+	}
+	if l.token != "" {
+		details += ", token " + l.token
+	}
+	if details == "-" {
+		return text
+	}
+	return text + strings.Join(printable.Fold(details, strings.Repeat(" ", 10), width), "\n") + "\n"
+}

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
+)
+
+const (
+	followInterval = 2 * time.Second
+	// followWindow is how long after the attribution deadline a late event is still printed.
+	followWindow = 15 * time.Minute
+	// followDelay is how long a row waits for a signed copy, a related request or the state of its account.
+	followDelay = 10 * time.Second
+)
+
+// followChanges prints changes as they reach the archive, oldest first, until ctx is done. After the first successful
+// query, it retries failures and resumes where it left off.
+func (s *search) followChanges(ctx context.Context, q archive.Query) error {
+	if err := s.writeHeader(); err != nil {
+		return err
+	}
+	printed := map[string]time.Time{}
+	for first := true; ; first = false {
+		s.warnOfGaps(q)
+		var changes []*attribution.Change
+		err := s.eachChange(ctx, q, func(c *attribution.Change) error { changes = append(changes, c); return nil })
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil && first:
+			return err
+		case err != nil:
+			s.warn("The query failed and will be retried: %s", shown(err))
+		default:
+			if err := s.printNew(changes, printed); err != nil {
+				return err
+			}
+			if from := s.now.Add(-s.deadline - followWindow); q.Start.Before(from) {
+				q.Start = from
+			}
+			maps.DeleteFunc(printed, func(_ string, at time.Time) bool { return at.Before(q.Start) })
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(followInterval):
+		}
+		s.now = time.Now()
+		s.loadKeysAndGaps(ctx)
+	}
+}
+
+// printNew prints the changes that are settled and not yet in printed.
+func (s *search) printNew(newestFirst []*attribution.Change, printed map[string]time.Time) error {
+	for _, c := range slices.Backward(newestFirst) {
+		id := fmt.Sprint(c.Event.Identity(), c.Effect) // a corrected effect is printed again
+		if _, done := printed[id]; done || s.unsettled(c) {
+			continue
+		}
+		printed[id] = c.Event.RequestReceivedTimestamp
+		if err := s.show(c); err != nil {
+			return err
+		}
+	}
+	for _, l := range s.lines { // column widths are not known in advance
+		if _, err := io.WriteString(s.out, l.folded(!s.kms, s.width)); err != nil {
+			return err
+		}
+	}
+	s.lines = nil
+	return nil
+}
+
+// unsettled reports whether events that are still expected would change how c is shown.
+func (s *search) unsettled(c *attribution.Change) bool {
+	kind, recent := c.Class.Kind(), s.now.Sub(c.Event.RequestReceivedTimestamp) < followDelay
+	return c.Pending && (kind == attribution.KindCommit || c.Class.IsRequest() && c.Effect == attribution.EffectUnknown) ||
+		recent && (c.Signature == attribution.Unsigned || kind == attribution.KindCreate || kind == attribution.KindBulkDelete || c.MayBeDryRun())
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/wait"
+)
+
+var whoTestKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+
+func importSigned(t *testing.T, server string, events ...event.Event) {
+	t.Helper()
+	require.NoError(t, archive.New(server, archive.DefaultCluster, nil).Import(t.Context(), whoTestKey, events))
+	victorialogs.Flush(t, server)
+}
+
+func insertUnsigned(t *testing.T, server string, events ...event.Event) {
+	t.Helper()
+	for _, e := range events {
+		line, err := json.Marshal(e)
+		require.NoError(t, err)
+		victorialogs.InsertAsCozystack(t, server, victorialogs.AsCozystack(t, line))
+	}
+}
+
+func mintBy(user string, start time.Time, n int) event.Event {
+	e := auditlog.Mint(start, n)
+	e.User.Username = user
+	return e
+}
+
+func TestWhoOnAnArchive(t *testing.T) {
+	t.Setenv("KUBECONFIG", "/no/such/file")
+	server, start := victorialogs.Start(t).URL, time.Now().Add(-time.Hour)
+	minted, cozystack := mintBy("root", start, 1), mintBy("admin-role", start, 20)
+	minted.ImpersonatedUser = &event.User{Username: "jane"}
+	cozystack.ObjectRef.APIGroup, cozystack.Annotations = attribution.CozystackGroup, nil
+	cozystack.User.Extra["sessionName"] = []string{"mira"}
+	elsewhere := auditlog.Write(mintBy("", start, 30), 0, "olga", "deletecollection")
+	elsewhere.ObjectRef.Namespace, elsewhere.ObjectRef.Name = "shop", ""
+	importSigned(t, server, minted, auditlog.Write(minted, time.Millisecond, "minter", "update"), elsewhere)
+	insertUnsigned(t, server, auditlog.Refused(minted), mintBy("ivan", start, 1), cozystack)
+	key := " --public-key=" + archive.EncodePublicKey(whoTestKey.Public().(ed25519.PublicKey))
+
+	for _, c := range []struct{ arguments, want, unwanted string }{
+		{key, `(?s)contradict signed.*new password +root, acting as jane`, "ivan|not checked"},
+		{key, `new password \(unsigned\) +admin-role \(user.extra.sessionName: mira\)`, "refused"},
+		{"", `(?s)Signatures were not checked.*root, acting as jane`, "unsigned"},
+		{"", `shop/\* +deleted by deletecollection, perhaps +olga`, "Now:"},
+		{"postgres-orders.app --context staging", `history postgres-orders.app -n tenant-acme --context staging\n`, "olga"},
+		{"--by mira -o json", `"person":"mira","personSource":"user.extra.sessionName"`, "root"},
+		{"--by Jane", `is it jane\?`, "WHEN"},
+		{"-n tenant-acm", `is it tenant-acme\?`, "WHEN"},
+		{"--since 5h --until 4h", `Nothing between \S.* and \S`, "Nothing since"},
+		{"--credential postgres-orders.app -o json", `"operation":"Mint","through":"root","credentialID":"X509SHA256=0f"`, "minter"},
+		{"--credential none.such", "Nothing since", "WHEN"},
+		{"--mint-user minter -o json" + key, `"committed":true`, "olga"},
+		{"--operation Mint --limit 1 -o csv", `TIME,NAMESPACE,.*\n.*,Mint,admin-role,`, "root"},
+	} {
+		var out bytes.Buffer
+		command := whoCommand()
+		command.SetOut(&out)
+		command.SetErr(&out)
+		command.SetArgs(strings.Fields(c.arguments + " --victorialogs=" + server))
+		require.NoError(t, command.ExecuteContext(t.Context()), c.arguments)
+		assert.Regexp(t, c.want, out.String(), c.arguments)
+		assert.NotRegexp(t, c.unwanted, out.String(), c.arguments)
+	}
+}
+
+func TestWhoRejectsInvalidFlags(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"--operation=rotate": "must be one of", "--operation=": "must not be empty", "--limit=-1": "must not be negative",
+		"-f --limit=1": "--follow cannot", "-f --until=1h": "--follow cannot", "a.b --credential=c.d": "one credential", "secret/": "secret/NAME",
+	} {
+		assert.ErrorContains(t, run(t, strings.Fields("who "+arguments)...), want, arguments)
+	}
+}
+
+func TestWhoPrintsOnlyTheGapsOfTheRange(t *testing.T) {
+	var out bytes.Buffer
+	s := &search{whoFlags: &whoFlags{output: "table"}, mintlog: &installation{}, out: &out, progress: &out, now: night, gaps: []gap.Gap{
+		{Source: "file:inside", From: night.Add(-30 * time.Minute), Until: night},
+		{Source: "file:earlier", Until: night.Add(-2 * time.Hour)},
+		{Source: "file:closed", Until: night, ClosedAt: night},
+	}}
+	require.NoError(t, s.answerFromEvents(t.Context(), archive.Query{Start: night.Add(-time.Hour)}, nil, night))
+	assert.Regexp(t, `^.*open gap: file:inside.*\nOutside the gaps, nothing since 12:10:00.\n$`, out.String())
+}
+
+func TestWhoFollowPrintsEachChangeOnceOldestFirst(t *testing.T) {
+	t.Setenv("KUBECONFIG", "/no/such/file")
+	server, start := victorialogs.Start(t).URL, time.Now()
+	late := mintBy("third", start, 3)
+	importSigned(t, server, mintBy("first", start, 1), mintBy("second", start, 2), auditlog.Received(late), auditlog.Write(late, time.Millisecond, auditlog.MintServer, "update"))
+	out, err := os.Create(filepath.Join(t.TempDir(), "out"))
+	require.NoError(t, err)
+	defer out.Close()
+	command := whoCommand()
+	command.SetOut(out)
+	command.SetErr(t.Output())
+	command.SetArgs([]string{"--follow", "-o=csv", "--victorialogs=" + server})
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	ended := make(chan error, 1)
+	go func() { ended <- command.ExecuteContext(ctx) }()
+	users := func() (column string) {
+		text, _ := os.ReadFile(out.Name())
+		for line := range strings.Lines(string(text)) {
+			column += " " + strings.Split(line, ",")[4]
+		}
+		return column
+	}
+	wait.Equal(t, " WHO first second", users)
+	importSigned(t, server, late)
+	wait.Equal(t, " WHO first second third", users)
+	interrupt()
+	assert.NoError(t, <-ended)
+}
+
+func TestCSVCellsStayText(t *testing.T) {
+	for value, want := range map[string]string{
+		"jane@example.org": "jane@example.org", "201": "201", "=1+1": "'=1+1", " @SUM(A1)": "' @SUM(A1)", "a;-1": "a;'-1",
+		"\t=1": `\t=1`, "110169484474386276334": "'110169484474386276334", "007": "'007",
+	} {
+		assert.Equal(t, want, csvCell(value))
+	}
+}
