@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/store/attribution"
+)
+
+var accessHeadings = map[secretaccess.Access]string{
+	secretaccess.Write:         "WRITES",
+	secretaccess.PossibleWrite: "POSSIBLE WRITES (requests without a name that could include it)",
+	secretaccess.Read:          "READS",
+	secretaccess.PossibleRead:  "POSSIBLE READS (lists and watches that could include it)",
+}
+
+// accessTable has one section for each kind of access, with columns aligned across them.
+func (s *search) accessTable(rows []secretaccess.Row) string {
+	var cells [][]string
+	for i := range rows {
+		cells = append(cells, s.accessCells(&rows[i]))
+	}
+	var aligned, b strings.Builder
+	_ = printable.WriteTable(&aligned, cells) // a Builder does not fail
+	for i, line := range strings.SplitAfter(aligned.String(), "\n")[:len(rows)] {
+		if i == 0 || rows[i].Access != rows[i-1].Access {
+			if s.denied {
+				b.WriteString("REFUSED ")
+			}
+			b.WriteString(accessHeadings[rows[i].Access] + "\n")
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+func (s *search) accessCells(r *secretaccess.Row) []string {
+	cells := []string{r.Time.In(s.now.Location()).Format(time.DateTime)}
+	if s.namespace == "" && r.Namespace == "" {
+		cells = append(cells, "<all>")
+	} else if s.namespace == "" {
+		cells = append(cells, printable.Word(r.Namespace))
+	}
+	verb := r.Verb
+	switch r.Effect {
+	case attribution.EffectDryRun:
+		verb += " (dry run)"
+	case attribution.EffectUnknown:
+		verb += " (result unknown)"
+	case attribution.EffectRefused:
+		verb += fmt.Sprintf(" (%d)", r.Code)
+	}
+	who := shortActorText(r.Actor())
+	if r.Count > 1 {
+		who += fmt.Sprintf(" (%d times)", r.Count)
+	}
+	return append(cells, verb, who, printable.Word(r.Address), programOf(r.UserAgent))
+}
+
+// shortActorText shows an authenticated ServiceAccount as NAMESPACE/NAME, and marks a user whose name looks like that.
+func shortActorText(a attribution.Actor) string {
+	if account, ok := strings.CutPrefix(a.User, "system:serviceaccount:"); ok && strings.Count(account, ":") == 1 {
+		a.User = strings.Replace(account, ":", "/", 1)
+	} else if strings.Contains(a.User, "/") && !strings.Contains(a.User, ":") {
+		return "user " + actorText(a)
+	}
+	return actorText(a)
+}
+
+// writeAccessCSV uses WHO and THROUGH as the CSV of password changes does.
+func writeAccessCSV(out io.Writer, rows []secretaccess.Row) error {
+	const layout = "2006-01-02T15:04:05.000Z"
+	err := writeCSVRow(out, []string{
+		"TIME", "FIRST", "COUNT", "NAMESPACE", "SECRET", "ACCESS", "VERB", "EFFECT", "WHO", "THROUGH", "PERSON", "ADDRESS", "AGENT", "TOKEN",
+	})
+	for i := 0; i < len(rows) && err == nil; i++ {
+		r := &rows[i]
+		who, through := r.Who, ""
+		if r.ActingAs != "" {
+			who, through = r.ActingAs, r.Who
+		}
+		err = writeCSVRow(out, []string{
+			r.Time.UTC().Format(layout), r.FirstTime.UTC().Format(layout), strconv.Itoa(r.Count), r.Namespace, r.Secret,
+			string(r.Access), r.Verb, string(r.Effect), who, through, r.Person, r.Address, r.UserAgent, r.Token,
+		})
+	}
+	return err
+}
