@@ -138,9 +138,9 @@ func (f *whoFlags) run(ctx context.Context, in io.Reader, out, progress io.Write
 	}
 	switch {
 	case f.secret != "":
-		return errors.ErrUnsupported // answerSecret
+		return s.answerSecret(ctx, q)
 	case len(f.logs) > 0:
-		return errors.ErrUnsupported // answerLog
+		return s.answerLog(ctx, q)
 	case f.follow:
 		return s.followChanges(ctx, q)
 	}
