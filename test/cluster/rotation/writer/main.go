@@ -1,0 +1,72 @@
+//go:build cluster
+
+// Command writer opens a new PostgreSQL connection every 50 ms and inserts a row. It reads the PG* environment variables,
+// never retries, and appends the outcome of each attempt to /results/attempts.
+package main
+
+import (
+	"context"
+	"errors"
+	"log"
+	"net/http"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	interval = 50 * time.Millisecond
+	// drainTime is how long it keeps logging in after SIGTERM, which exposes a revoke that ignores terminating pods.
+	drainTime = 3 * time.Second
+	// maxConnections keeps a stalled machine from exhausting PostgreSQL's connection slots.
+	maxConnections = 20
+)
+
+func main() {
+	file, err := os.OpenFile("/results/attempts", os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		log.Fatal(err)
+	}
+	results := log.New(file, "", 0)
+	if err := execute("CREATE TABLE IF NOT EXISTS writes (login text DEFAULT session_user)"); err != nil {
+		results.Fatal(err)
+	}
+	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	drained := make(chan struct{})
+	context.AfterFunc(terminated, func() { time.AfterFunc(drainTime, func() { close(drained) }) })
+	go func() { results.Fatal(http.ListenAndServe(":8080", nil)) }() // for the readiness probe
+
+	var attempts sync.WaitGroup
+	defer attempts.Wait()
+	slots := make(chan struct{}, maxConnections)
+	for ticks := time.Tick(interval); ; <-ticks {
+		select {
+		case <-drained:
+			return
+		case slots <- struct{}{}:
+		}
+		attempts.Go(func() {
+			defer func() { <-slots }()
+			if err := execute("INSERT INTO writes DEFAULT VALUES"); err != nil {
+				results.Print(err)
+			} else {
+				results.Print("ok")
+			}
+		})
+	}
+}
+
+func execute(sql string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	connection, err := pgconn.Connect(ctx, "")
+	if err != nil {
+		return err
+	}
+	return errors.Join(connection.Exec(ctx, sql).Close(), connection.Close(ctx))
+}
