@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/url"
@@ -25,14 +26,16 @@ const kmsPatience = 5 * time.Minute
 // of the operation that made it, NAME.id.
 type vault struct {
 	written, credentials string // the flags
+	requireTLS           bool
 	address              string
 	scope                wire.Scope
 	who                  wire.Credentials
 }
 
 func (v *vault) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&v.written, "to-kms", "", "Put the password into a KMS at ADDRESS/PATH, as NAME, and show it to nobody. ADDRESS/PATH?env=ENV is for another environment than default.")
-	cmd.Flags().StringVar(&v.credentials, "kms-credentials", "", "For --to-kms: a directory with tls.crt, tls.key, ca.crt and clientId, or some of them, as a Secret is mounted.")
+	cmd.Flags().StringVar(&v.written, "to-kms", "", "Store the password under NAME in the KMS at ADDRESS/PATH[?env=ENV] instead of showing it. An https:// address uses TLS on port 9999.")
+	cmd.Flags().StringVar(&v.credentials, "kms-credentials", "", "For --to-kms: a directory, such as a mounted Secret, with any of tls.crt, tls.key, ca.crt and clientId.")
+	cmd.Flags().BoolVar(&v.requireTLS, "require-tls", false, "For --to-kms: use TLS even without certificates in --kms-credentials, trusting the system's CAs.")
 }
 
 func (v *vault) wanted() bool { return v.written != "" }
@@ -41,13 +44,15 @@ func (v *vault) check(cmd *cobra.Command, m *minting) error {
 	flags := cmd.Flags()
 	switch {
 	case flags.Changed("to-kms") && !v.wanted():
-		return usage("--to-kms is empty")
+		return usage("--to-kms must not be empty")
 	case !v.wanted() && v.credentials != "":
-		return usage("--kms-credentials means something to --to-kms only")
+		return usage("--kms-credentials requires --to-kms")
+	case !v.wanted() && v.requireTLS:
+		return usage("--require-tls requires --to-kms")
 	case !v.wanted():
 		return nil
 	case m.toFile != "" || m.form.name != "":
-		return usage("--to-kms stores the bare password, and nowhere else: leave --to-file and -o out")
+		return usage("--to-kms cannot be combined with --to-file or -o")
 	}
 	written := v.written
 	if !strings.Contains(written, "://") {
@@ -58,13 +63,19 @@ func (v *vault) check(cmd *cobra.Command, m *minting) error {
 		v.address, err = wire.Address(u.Scheme + "://" + u.Host)
 	}
 	if err != nil || strings.Trim(u.Path, "/") == "" {
-		return usage("--to-kms %q is no ADDRESS/PATH, like kms.kms:9999/tenant-acme", v.written)
+		return usage("--to-kms %q must be ADDRESS/PATH, such as kms.kms:9999/tenant-acme", v.written)
 	}
 	v.scope = wire.Scope{Path: strings.TrimSuffix(u.Path, "/"), Env: "default"}
 	if env := u.Query().Get("env"); env != "" {
 		v.scope.Env = env
 	}
-	return v.readCredentials()
+	if err := v.readCredentials(); err != nil {
+		return err
+	}
+	if v.who.TLS == nil && (v.requireTLS || u.Scheme == "https") {
+		v.who.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+	return nil
 }
 
 func (v *vault) readCredentials() error {
@@ -84,23 +95,36 @@ func (v *vault) readCredentials() error {
 		return usage("--kms-credentials %s: %v", v.credentials, err)
 	}
 	if v.who.TLS == nil && v.who.NodeID == "" {
-		return usage("--kms-credentials %s: none of tls.crt, tls.key, ca.crt and clientId is there", v.credentials)
+		return usage("--kms-credentials %s: must contain tls.crt and tls.key, ca.crt or clientId", v.credentials)
 	}
 	return nil
 }
 
-// fill mints a password into the KMS, unless the newest is there.
+// fill mints a password into the KMS, unless that has the current one and no flag asks for a rotation.
 func (v *vault) fill(ctx context.Context, m *minting, c *client, t terminal, a call, preconditions *v1alpha1.Preconditions) error {
-	present, newest, there, err := v.has(ctx, c, t, a, true)
-	if there || err != nil {
+	firstOnly := m.origin == v1alpha1.OriginNotIssued
+	rotate := !firstOnly && (m.yes || m.origin != "" || preconditions != nil)
+	state, err := v.inspect(ctx, c, a)
+	switch {
+	case err != nil:
 		return err
+	case state.current && !rotate:
+		state.sayCurrent(t, a)
+		return nil
+	case firstOnly && state.newest != "" && state.origin != m.origin:
+		return v.missing(a, state.newest, fmt.Errorf("the password of %s is %s, and the KMS does not have it", printable.Name(a.credential), printable.Name(state.origin)))
 	}
-	if origin := present.Status.Password.Origin; m.origin == v1alpha1.OriginNotIssued && newest != "" && origin != m.origin {
-		return v.missing(a, newest, fmt.Errorf("the password of %s is %s, and the KMS does not have it", printable.Name(a.credential), printable.Name(origin)))
+	// Write the ID back unchanged, so that a caller who cannot write to the KMS changes no password.
+	if err := v.open(ctx, func(c *wire.Conn) error { return c.Put(v.scope, a.credential+".id", state.storedID) }); err != nil {
+		return v.unwilling(err)
+	}
+	if len(state.storedID) > 0 && !state.current {
+		fmt.Fprintf(t.err, "The KMS does not have the current password of %s.\n", printable.Name(a.credential))
 	}
 	answer, _, err := m.mint(ctx, c, t, a, preconditions)
-	if f := (*failure)(nil); errors.As(err, &f) && f.code == exitConflict { // who was faster may have put it there
-		if _, _, there, _ := v.has(ctx, c, t, a, false); there {
+	if f := (*failure)(nil); !rotate && errors.As(err, &f) && f.code == exitConflict { // a concurrent run may have stored it
+		if state, err := v.inspect(ctx, c, a); err == nil && state.current {
+			state.sayCurrent(t, a)
 			return nil
 		}
 	}
@@ -108,53 +132,53 @@ func (v *vault) fill(ctx context.Context, m *minting, c *client, t terminal, a c
 		return err
 	}
 	if a.dryRun {
-		sayDryRun(t, a, "a new password would be made and put into the KMS", answer)
+		sayDryRun(t, a, "a new password would be generated and stored in the KMS", answer)
 		return nil
 	}
 	if answer.Password == "" || answer.ID == "" {
-		return other(a.unknown(), "the server answered without a password")
+		return other(a.unknown(), "the server's response has no password")
 	}
 	if err := v.deliver(ctx, a.credential, answer); err != nil {
-		return v.missing(a, answer.ID, fmt.Errorf("a new password is stored, and the KMS did not take it: %w", err))
+		return v.missing(a, answer.ID, fmt.Errorf("the password was changed, but could not be stored in the KMS: %w", err))
 	}
-	t.say("New password for %s of %s in %s, put into the KMS as %s in %s. Nobody has seen it.",
+	t.say("New password for %s of %s in %s, stored in the KMS as %s in %s. Nobody has seen it.",
 		printable.Name(answer.Username), printable.Name(a.credential), printable.Name(a.namespace), printable.Name(a.credential), printable.Name(v.scope.Path))
-	t.say("Who changed it: %s", a.history())
+	t.sayHistory(a)
 	return nil
 }
 
-// has reads the account, and says so if the KMS has the newest password, of the operation newest. If not, it may prove that it
-// can be put there.
-func (v *vault) has(ctx context.Context, c *client, t terminal, a call, proves bool) (present v1alpha1.Credential, newest string, there bool, err error) {
-	if present, err = c.credential(ctx, a.credential); err != nil && !apierrors.IsNotFound(err) {
-		return present, "", false, err
-	}
-	if len(present.Status.History) > 0 {
-		newest = present.Status.History[0].ID
-	}
-	if there, err = v.holds(ctx, a.credential, newest, proves); err != nil {
-		return present, newest, false, v.unwilling(err)
-	}
-	if there {
-		fmt.Fprintf(t.err, "The KMS has the newest password of %s, of operation %s. Nothing was changed.\n", printable.Name(a.credential), printable.Name(newest))
-	}
-	return present, newest, there, nil
+// A kmsState compares an account with what the KMS holds for it.
+type kmsState struct {
+	origin, newest string // of the account's password; empty if it has no Secret
+	storedID       []byte
+	current        bool // the KMS has a password, and it is of the newest operation
 }
 
-// holds reports whether the KMS has the newest password. If not, it may put the id that is there back as it was, so that who may
-// not write there changes no password.
-func (v *vault) holds(ctx context.Context, credential, newest string, proves bool) (there bool, err error) {
-	err = v.open(ctx, func(c *wire.Conn) error {
-		id, err := c.Get(v.scope, credential+".id")
-		if err != nil && !errors.Is(err, wire.ErrNotFound) {
+func (v *vault) inspect(ctx context.Context, c *client, a call) (kmsState, error) {
+	present, err := c.credential(ctx, a.credential)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return kmsState{}, err
+	}
+	s := kmsState{origin: present.Status.Password.Origin}
+	if len(present.Status.History) > 0 {
+		s.newest = present.Status.History[0].ID
+	}
+	err = v.open(ctx, func(c *wire.Conn) (err error) {
+		if s.storedID, err = c.Get(v.scope, a.credential+".id"); err != nil || s.newest == "" || string(s.storedID) != s.newest {
 			return err
 		}
-		if there = newest != "" && string(id) == newest; there || !proves {
-			return nil
-		}
-		return c.Put(v.scope, credential+".id", id)
+		password, err := c.Get(v.scope, a.credential)
+		s.current = len(password) > 0
+		return err
 	})
-	return there, err
+	if err != nil && !errors.Is(err, wire.ErrNotFound) {
+		return s, v.unwilling(err)
+	}
+	return s, nil
+}
+
+func (s kmsState) sayCurrent(t terminal, a call) {
+	fmt.Fprintf(t.err, "The KMS has the current password of %s (operation %s). Nothing was changed.\n", printable.Name(a.credential), printable.Name(s.newest))
 }
 
 // deliver puts the password and then its operation's id, again and again while the KMS does not take them.
@@ -191,6 +215,9 @@ func (v *vault) open(ctx context.Context, do func(*wire.Conn) error) error {
 // unwilling is the failure where the KMS takes nothing, before anything was minted.
 func (v *vault) unwilling(err error) error {
 	f := other("Nothing was changed.", "the KMS at %s: %w", v.address, err)
+	if v.who.TLS != nil {
+		f = other("Nothing was changed.", "the KMS at %s, over TLS: %w", v.address, err)
+	}
 	f.code = exitLater
 	if errors.Is(err, wire.ErrForbidden) {
 		f.code = exitRefused
@@ -200,12 +227,14 @@ func (v *vault) unwilling(err error) error {
 
 // missing is the failure where a password was made that the KMS does not have, and so nobody.
 func (v *vault) missing(a call, id string, err error) error {
-	over := fmt.Sprintf("Mint over it: kubectl credentials mint %s -n %s --if-id %s --to-kms %s",
-		printable.Name(a.credential), printable.Name(a.namespace), printable.Name(id), printable.Name(v.written))
+	words := []string{"mint", a.credential, "--if-id", id, "--to-kms", v.written}
 	if v.credentials != "" {
-		over += " --kms-credentials " + printable.Name(v.credentials)
+		words = append(words, "--kms-credentials", v.credentials)
 	}
-	f := other(over, "%w", err)
+	if v.requireTLS {
+		words = append(words, "--require-tls")
+	}
+	f := other("To replace it, run: "+a.command(words...), "%w", err)
 	f.code = exitConflict
 	return f
 }

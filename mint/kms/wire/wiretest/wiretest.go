@@ -175,7 +175,7 @@ func (s *Server) serve(conn net.Conn) {
 	if closing {
 		return
 	}
-	hello, err := read(conn)
+	hello, err := read(io.LimitReader(conn, 4+80))
 	if err != nil || len(hello) != 80 {
 		return
 	}
@@ -297,7 +297,7 @@ func message(payload []byte) []byte {
 	return append(m, payload...)
 }
 
-func read(conn net.Conn) ([]byte, error) {
+func read(conn io.Reader) ([]byte, error) {
 	var length [4]byte
 	if _, err := io.ReadFull(conn, length[:]); err != nil {
 		return nil, err
