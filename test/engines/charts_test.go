@@ -205,6 +205,6 @@ func TestAUserWhoseNameAnEngineReadsOtherwiseFailsTheRendering(t *testing.T) {
 	}
 	for _, name := range []string{"Report.Reader", "a/b", "1a", "a b"} {
 		_, err := render(t.Context(), t.TempDir(), "clickhouse", "clickhouse-shop", object{"users": object{name: object{}}})
-		require.ErrorContains(t, err, "cannot be a user's name in ClickHouse's files", "%q", name)
+		require.ErrorContains(t, err, "must be a valid XML element name", "%q", name)
 	}
 }

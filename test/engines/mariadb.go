@@ -92,6 +92,13 @@ func (m *MariaDB) Apply(ctx context.Context, username, stored string) error {
 	return err
 }
 
+// ApplyPlaintext sets a user's password as mariadb-operator does for a User with a passwordSecretKeyRef.
+func (m *MariaDB) ApplyPlaintext(ctx context.Context, username, password string) error {
+	user := quote(username) + "@'%' IDENTIFIED BY " + quote(password) + ";\n"
+	_, err := m.query(ctx, "root", m.password, "CREATE USER IF NOT EXISTS "+user+"ALTER USER "+user)
+	return err
+}
+
 // Lock makes a user that nobody can log in as, as mariadb-operator does for a User that refers to no Secret.
 func (m *MariaDB) Lock(ctx context.Context, username string) error {
 	_, err := m.query(ctx, "root", m.password, "CREATE USER IF NOT EXISTS "+quote(username)+"@'%' WITH MAX_USER_CONNECTIONS 10 ACCOUNT LOCK PASSWORD EXPIRE;")

@@ -1,6 +1,7 @@
 package engines_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,7 @@ type managedRole struct {
 	Superuser      bool     `json:"superuser"`
 	CreateRole     bool     `json:"createrole"`
 	BypassRLS      bool     `json:"bypassrls"`
+	Replication    bool     `json:"replication"`
 	InRoles        []string `json:"inRoles"`
 	PasswordSecret struct {
 		Name string `json:"name"`
@@ -128,7 +130,7 @@ func (c *cloudNativePG) ensure(ctx context.Context, role managedRole) error {
 		verb = "ALTER"
 	}
 	statements := []string{verb + " ROLE " + name + attribute(role.Login, "LOGIN") + attribute(role.Superuser, "SUPERUSER") +
-		attribute(role.CreateRole, "CREATEROLE") + attribute(role.BypassRLS, "BYPASSRLS")}
+		attribute(role.CreateRole, "CREATEROLE") + attribute(role.BypassRLS, "BYPASSRLS") + attribute(role.Replication, "REPLICATION")}
 	if verb == "ALTER" {
 		is, err := c.server.Query(ctx, "SELECT g.rolname FROM pg_auth_members m JOIN pg_roles g ON g.oid = m.roleid JOIN pg_roles r ON r.oid = m.member WHERE r.rolname = "+literal(role.Name))
 		if err != nil {
@@ -165,6 +167,16 @@ func (c *cloudNativePG) password(ctx context.Context, role managedRole, secret *
 	}
 	c.applied[role.Name] = version
 	return nil
+}
+
+// startPrimary resets the bootstrap owner's password to the one that CloudNativePG generated, as each start of a primary does.
+func (c *cloudNativePG) startPrimary(ctx context.Context, objects []object) error {
+	cluster, err := one(objects, "Cluster")
+	if err != nil {
+		return err
+	}
+	initdb, _, _ := unstructured.NestedStringMap(cluster, "spec", "bootstrap", "initdb")
+	return c.server.SetPassword(ctx, cmp.Or(initdb["owner"], initdb["database"], "app"), "generated")
 }
 
 func attribute(has bool, name string) string {
@@ -217,12 +229,17 @@ func mariadbOperator(ctx context.Context, server *engines.MariaDB, find secrets,
 	}
 	name, _, _ := unstructured.NestedString(user, "spec", "name")
 	reference, found, _ := unstructured.NestedStringMap(user, "spec", "passwordHashSecretKeyRef")
+	apply := server.Apply
+	if !found {
+		reference, found, _ = unstructured.NestedStringMap(user, "spec", "passwordSecretKeyRef")
+		apply = server.ApplyPlaintext
+	}
 	if !found {
 		err = server.Lock(ctx, name)
 	} else if secret, missing := find(ctx, reference["name"]); missing != nil {
 		err = missing
 	} else {
-		err = server.Apply(ctx, name, string(secret.Data[reference["key"]]))
+		err = apply(ctx, name, string(secret.Data[reference["key"]]))
 	}
 	ready := "True"
 	if err != nil {

@@ -82,7 +82,7 @@ func TestTheDefinitionsYieldTheAccountsThatThePageSays(t *testing.T) {
 		}
 		assert.Equal(t, want, names, folder)
 	}
-	f("postgres", usersOf("app", "Report.Reader"), "postgres-shop.report-reader.account Report.Reader", "postgres-shop.app.account app", "refused postgres", "refused streaming_replica")
+	f("postgres", usersOf("app", "Report.Reader"), "postgres-shop.report-reader.account Report.Reader", "postgres-shop.app.account app", "refused bootstrap_owner", "refused postgres", "refused streaming_replica")
 	f("clickhouse", usersOf("app"), "clickhouse-shop.app.account app", "refused backup")
 	f("mariadb", usersOf("app", "root"), "mariadb-shop.app.account app", "refused root")
 	f("redis", object{"authEnabled": true}, "redis-shop.default.account default")

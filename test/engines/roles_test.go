@@ -71,7 +71,7 @@ func TestARoleThatSomebodyPlantedStopsTheUpgradeBeforeItIsAdopted(t *testing.T) 
 	c.query(t, `CREATE ROLE "planted.victim" LOGIN PASSWORD 'known to who planted it'; CREATE SCHEMA trap AUTHORIZATION "planted.victim";`)
 	said, err := c.upgrade(t.Context(), usersOf("planted.admin", "planted.app", "planted.victim"))
 	require.Error(t, err)
-	assert.Contains(t, said, "these roles were not made by this application: planted.victim")
+	assert.Contains(t, said, "these roles were not created by this application: planted.victim")
 	assert.Empty(t, c.query(t, `SELECT 1 FROM pg_auth_members WHERE member = '"planted.victim"'::regrole`), "it is adopted")
 	c.upgraded(t, usersOf("planted.admin", "planted.app"))
 
@@ -92,7 +92,7 @@ func TestAMarkerThatARoleWithCreateroleGrantedCountsForNothing(t *testing.T) {
 	}
 	said, err := c.upgrade(t.Context(), usersOf("marked.admin", "marked.victim"))
 	require.Error(t, err)
-	assert.Contains(t, said, "not made by this application: marked.victim. Rename")
+	assert.Contains(t, said, "not created by this application: marked.victim. Rename")
 }
 
 func TestTheRefusalFailsClosedWhereTheDatabaseDoesNotAnswer(t *testing.T) {
@@ -152,6 +152,17 @@ func TestAnUndeclaredUserIsLockedAndOneThatIsDeclaredAgainComesBack(t *testing.T
 	c.upgraded(t, usersOf("locked.app", "locked.other"))
 	require.NoError(t, c.server.Login(t.Context(), "locked.app", "new"))
 	require.ErrorIs(t, c.server.Login(t.Context(), "locked.app", "right"), engines.ErrRefused)
+}
+
+func TestTheLoginAppKeepsItsPasswordWhenAPrimaryStarts(t *testing.T) {
+	c := newCluster(t, "postgres-owner", "app")
+	objects, err := render(t.Context(), c.folder, "postgres", c.release, usersOf("app"))
+	require.NoError(t, err)
+	require.NoError(t, c.reconcile(t.Context(), objects))
+	require.NoError(t, c.startPrimary(t.Context(), objects))
+	require.NoError(t, c.server.Login(t.Context(), "app", "right"))
+	_, err = render(t.Context(), c.folder, "postgres", c.release, usersOf("bootstrap_owner"))
+	require.ErrorContains(t, err, "is reserved")
 }
 
 // accountSecret is what CloudNativePG reads of an account Secret.

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: mintlog-credentials
 description: >-
-  The names of account Secrets, for the charts of kinds whose accounts mintlog keeps. A library: it renders nothing.
+  Template helpers that compute the names of mintlog's account Secrets.
 type: library
 version: 1.0.0

@@ -8,8 +8,11 @@ spec:
     singular: postgres
     plural: postgreses
     openAPISchema: |
-      {"type": "object", "properties": {"users": {"type": "object", "maxProperties": 100, "additionalProperties": {"type": "object",
-        "properties": {"createrole": {"type": "boolean"}, "bypassrls": {"type": "boolean"}}}}}}
+      {"type": "object", "properties": {
+        "users": {"type": "object", "maxProperties": 100, "additionalProperties": {"type": "object", "properties": {
+          "createrole": {"type": "boolean"}, "bypassrls": {"type": "boolean"}, "replication": {"type": "boolean"}}}},
+        "databases": {"type": "object", "additionalProperties": {"type": "object", "properties": {
+          "roles": {"type": "object", "additionalProperties": {"type": "array", "items": {"type": "string"}}}}}}}}
   release:
     prefix: postgres-
     chartRef: {kind: ExternalArtifact, name: postgres, namespace: cozy-system}
@@ -19,5 +22,6 @@ spec:
       - {kind: ValuesMap, path: users}
       - {kind: Static, name: postgres, owner: platform}
       - {kind: Static, name: streaming_replica, owner: platform}
+      - {kind: Static, name: bootstrap_owner, owner: platform}
     secretLabels: {cnpg.io/reload: "true"}
     status: {name: cloudnative-pg}

@@ -23,13 +23,13 @@ Why an account can have no Secret; nothing if it can. Takes a list of the releas
 {{- $name := printf "%s.%s.account" (index . 0) $segment -}}
 {{- $part := "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?" -}}
 {{- if not $segment -}}
-its name has no letter and no digit, so nothing is left to name a Secret with
+its name must contain a letter or a digit
 {{- else if gt (len $segment) 63 -}}
-its name makes a part of more than 63 characters in its Secret's name
+its name must be at most 63 characters
 {{- else if gt (len $name) 253 -}}
-its Secret's name would have more than 253 characters
+its Secret's name must be at most 253 characters
 {{- else if not (regexMatch (printf "^%s(\\.%s)*$" $part $part) $name) -}}
-its Secret's name would be no DNS name with parts of at most 63 characters
+its Secret's name must be a DNS name with labels of at most 63 characters
 {{- end -}}
 {{- end -}}
 

@@ -1,8 +1,8 @@
-# The logins. Names and attributes alone: passwords are asked for with "kubectl credentials mint".
+# Logins and their attributes. Request passwords with "kubectl credentials mint".
 users: {}
 #  app: {}
 #  Report.Reader: {readonly: true}
 
-# What mintlog brings through the HelmRelease's valuesFrom: the SHA-256 of each user's password. Cozystack lets no tenant set
-# a value whose name begins with "_".
+# The SHA-256 of each user's password, which mintlog supplies through the HelmRelease's valuesFrom. Cozystack does not let
+# tenants set values whose names begin with "_".
 _passwordHashes: {}

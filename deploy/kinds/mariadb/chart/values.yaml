@@ -1,4 +1,4 @@
-# The logins. Names and attributes alone: passwords are asked for with "kubectl credentials mint".
+# Logins and their attributes. Request passwords with "kubectl credentials mint".
 users: {}
 #  app: {}
 #  Report.Reader: {maxUserConnections: 50}

@@ -11,11 +11,11 @@ spec:
     users:
       {{- range $name, $user := .Values.users }}
       {{- if not (regexMatch "^[a-zA-Z_][-_a-zA-Z0-9]*$" $name) }}
-      {{- fail (printf "%q cannot be a user's name in ClickHouse's files: it names an element there" $name) }}
+      {{- fail (printf "%q must be a valid XML element name to be a ClickHouse user" $name) }}
       {{- end }}
       {{- $hash := index $.Values._passwordHashes $name | toString }}
       {{- if not (regexMatch "^[0-9a-f]{64}$" $hash) }}
-      {{- fail (printf "the user %q has no password hash: mintlog brings it through spec.valuesFrom, and nothing is changed without it" $name) }}
+      {{- fail (printf "the user %q has no password hash: mintlog has not supplied it through spec.valuesFrom yet" $name) }}
       {{- end }}
       {{ $name }}/password_sha256_hex: {{ $hash | quote }}
       {{ $name }}/networks/ip: "::/0"

@@ -2,7 +2,7 @@
 {{- range $name, $user := .Values.users }}
 {{- $segment := include "credentials.segment" $name }}
 {{- if or (hasKey $taken $segment) (not (regexMatch "^[-._a-zA-Z0-9]+$" $name)) }}
-{{- fail (printf "the user %q has the name of another in its Secret, or characters other than letters, digits, '-', '.' and '_'" $name) }}
+{{- fail (printf "the user %q must map to a unique Secret name and consist of letters, digits, '-', '.' and '_'" $name) }}
 {{- end }}
 {{- $_ := set $taken $segment $name }}
 ---

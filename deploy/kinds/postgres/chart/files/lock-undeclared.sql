@@ -1,5 +1,5 @@
--- CloudNativePG forgets a role that is no longer declared, and leaves it as it is: its password would go on working.
--- What it owns stays. Declared again, it is this application's role as before, with a new account's password.
+-- CloudNativePG leaves a role unchanged when it is no longer declared, so its password would keep working. Lock the role
+-- and keep what it owns. If it is declared again, it gets the new account's password.
 SELECT set_config('chart.declared', :'declared', false);
 DO $hook$
 DECLARE undeclared name;

@@ -1,6 +1,5 @@
--- CloudNativePG adopts a role that has a declared name, with whatever it owns and may do. So a role that this chart did
--- not make stops the upgrade before it is adopted. Its own have the marker from the superuser (the role 10); what
--- somebody with CREATEROLE granted, which PostgreSQL allows before 16, counts for nothing.
+-- CloudNativePG adopts any existing role with a declared name, including what it owns. Stop the upgrade unless the
+-- superuser (OID 10) granted that role the marker. Before PostgreSQL 16, any role with CREATEROLE can grant it too.
 SELECT set_config('chart.declared', :'declared', false);
 DO $hook$
 DECLARE planted text;
@@ -11,6 +10,6 @@ BEGIN
     SELECT FROM pg_auth_members m JOIN pg_roles marker ON marker.oid = m.roleid
     WHERE marker.rolname = 'cozystack:managed' AND m.member = r.oid AND m.grantor = 10);
   IF planted IS NOT NULL THEN
-    RAISE EXCEPTION 'these roles were not made by this application: %. Rename them, or undeclare the users', planted;
+    RAISE EXCEPTION 'these roles were not created by this application: %. Rename them, or remove the users from the values', planted;
   END IF;
 END $hook$;

@@ -1,4 +1,4 @@
-{{- /* Before an upgrade: refuse. After it: lock. Neither holds a password; the superuser's is CloudNativePG's own. */}}
+{{- /* Both hooks log in with the superuser Secret that CloudNativePG manages. */}}
 {{- range $job := list
   (dict "name" "refuse-planted" "hook" "pre-upgrade")
   (dict "name" "lock-undeclared" "hook" "post-upgrade") }}
