@@ -44,7 +44,7 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	minted := b.mintBeside(ctx, flooding)
 	resident, err := memory(all.PID(), "VmHWM")
 	if err != nil {
-		return nil, fmt.Errorf("mintlog did not outlive the flood: %w", err)
+		return nil, fmt.Errorf("mintlog did not survive the flood: %w", err)
 	}
 	if len(minted.took) == 0 {
 		return nil, errors.Join(errors.New("no mint was attributed"), minted.failures)
@@ -52,15 +52,15 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	if minted.failures != nil {
 		fmt.Fprintln(os.Stderr, minted.failures)
 	}
-	what := fmt.Sprintf("one tenant's requests without an answer, under made-up names, for %s", lasting)
+	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, for %s", lasting)
 	return []figure{
 		{what: what, measured: perSecond(float64(sent.Load()) / lasting.Seconds()), beside: "-", ratio: "-", goal: "-"},
-		{what: fmt.Sprintf("meanwhile, from another tenant's mint to the name in the view, p50 of %d", len(minted.took)),
+		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d", len(minted.took)),
 			measured: ms(percentile(minted.took, 50)), beside: "-", ratio: "-", goal: "≤ 1 s"},
-		{what: "the same, the longest", measured: ms(percentile(minted.took, 100)), beside: "-", ratio: "-", goal: "≤ 1 s"},
+		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: "-", ratio: "-", goal: "≤ 1 s"},
 		{what: fmt.Sprintf("the same, mints that are not attributed; beside those that were refused, of %d", minted.all),
 			measured: fmt.Sprint(minted.nameless), beside: fmt.Sprint(minted.refused), ratio: "-", goal: "0"},
-		{what: "the same, most resident memory of mintlog all; beside half the time before", measured: mib(resident),
+		{what: "the same, peak resident memory of mintlog all; beside the peak at half time", measured: mib(resident),
 			beside: mib(float64(halfway.Load())), ratio: ratio(resident, float64(halfway.Load())), goal: "< 1 GiB"},
 	}, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
 	"strings"
@@ -54,11 +53,7 @@ const (
 
 // auditLine is an event as kube-apiserver writes it.
 func auditLine(e event.Event, body string) []byte {
-	text, err := json.Marshal(e)
-	if err != nil {
-		panic(err) // strings, numbers and times of this century always marshal
-	}
-	return append(append([]byte(`{"kind":"Event","apiVersion":"audit.k8s.io/v1","level":"Metadata",`+body), text[1:]...), '\n')
+	return []byte(auditlog.Line(e, body) + "\n")
 }
 
 // writeLog writes so many lines, of which one in every oursEvery is ours, and returns its size.
@@ -67,7 +62,7 @@ func writeLog(path string, lines, oursEvery int) (size int64, err error) {
 	for n := range lookalikeEvery {
 		of, body := others[n%(len(others)-1)], ""
 		if n%bodyEvery == 0 {
-			body = `"responseObject":{"status":"` + strings.Repeat("condition ", 200<<(n/bodyEvery)) + `"},`
+			body = `{"status":"` + strings.Repeat("condition ", 200<<(n/bodyEvery)) + `"}`
 		}
 		if n == lookalikeEvery/2 {
 			of = others[len(others)-1]

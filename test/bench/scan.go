@@ -120,11 +120,11 @@ func (b *bencher) scan(ctx context.Context) ([]figure, error) {
 	speed := func(took time.Duration) string {
 		return fmt.Sprintf("%.0f MB per CPU s", float64(size)/1e6/took.Seconds())
 	}
-	what := fmt.Sprintf("scan of %d events, %.0f MB, %d of them ours", scanLines, float64(size)/1e6, scanLines/scanEvery)
+	what := fmt.Sprintf("scan of %d events, %.0f MB, %d of them relevant", scanLines, float64(size)/1e6, scanLines/scanEvery)
 	figures := []figure{
-		{fmt.Sprintf("%s, median of %d; beside LC_ALL=C grep -F", what, scanRounds), speed(median(ours)), speed(median(grep)), ratio(median(grep), median(ours)), "≥ 0.50"},
-		{"the most Go heap in use during the scan", mib(median(heap)), "-", "-", "≤ 32 MiB"},
-		{"objects allocated during the scan; beside a quarter of the log with as many of ours in it", fmt.Sprintf("%.0f", median(allocations)), fmt.Sprintf("%.0f", median(inDense)),
+		{fmt.Sprintf("%s, median of %d; beside LC_ALL=C grep -F", what, scanRounds), speed(median(ours)), speed(median(grep)), ratio(median(grep), median(ours)), "≥ 1.0"},
+		{"peak Go heap during the scan", mib(median(heap)), "-", "-", "≤ 32 MiB"},
+		{"objects allocated during the scan; beside a quarter of the log with as many relevant events", fmt.Sprintf("%.0f", median(allocations)), fmt.Sprintf("%.0f", median(inDense)),
 			ratio(median(allocations), median(inDense)), "constant"},
 	}
 	const fluentBit = "the same scan; beside Fluent Bit's tail, JSON parser and grep filter, once"
@@ -148,7 +148,7 @@ func cpuToFind(ctx context.Context, program string, arguments ...string) (time.D
 	command.Env = append(os.Environ(), "LC_ALL=C")
 	found, err := command.Output()
 	if err == nil && len(found) == 0 {
-		err = errors.New("nothing was found that is ours")
+		err = errors.New("no relevant event was found")
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", program, err)
@@ -177,8 +177,8 @@ func (b *bencher) decode(ctx context.Context) ([]figure, error) {
 	}
 	rate := func(took time.Duration) string { return perSecond(decodeLines / took.Seconds()) }
 	return []figure{{
-		fmt.Sprintf("%d events, every line ours: read, decoded and identified, by CPU time, median of %d; beside encoding/json into the same struct", decodeLines, scanRounds),
-		rate(median(ours)), rate(median(plain)), ratio(median(plain), median(ours)), "≥ 50,000/s",
+		fmt.Sprintf("%d events, all relevant: read, decoded and identified, by CPU time, median of %d; beside encoding/json into the same struct", decodeLines, scanRounds),
+		rate(median(ours)), rate(median(plain)), ratio(median(plain), median(ours)), "≥ 1.5",
 	}}, nil
 }
 
