@@ -3,15 +3,10 @@ package main
 import (
 	"context"
 	"crypto/ed25519"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/pflag"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/mintlog/mintlog/cmd/printable"
@@ -22,9 +17,8 @@ import (
 )
 
 // recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
-func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold ...func(context.Context, string, string) error) part {
-	refold = append(refold, func(context.Context, string, string) error { return errors.ErrUnsupported })
-	return (&seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold[0], Log: p.log}).Run
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error) part {
+	return (&seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.log}).Run
 }
 
 // seals reads the mintlog-seals ConfigMap.
@@ -86,27 +80,4 @@ func gapExtent(g gap.Gap) string {
 		return printable.Name(g.Source) + " until " + utc(g.End())
 	}
 	return printable.Name(g.Source) + " from " + utc(g.From) + " until " + utc(g.End())
-}
-
-const sealsRecord, gapsKey = seals.ConfigMapName, "gaps.json"
-
-// record is that ConfigMap; an empty one where there is none.
-func (i *installation) record(ctx context.Context) (*corev1.ConfigMap, error) {
-	record, err := i.client.CoreV1().ConfigMaps(i.namespace).Get(ctx, sealsRecord, metav1.GetOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
-		return nil, fmt.Errorf("read the ConfigMap %s: %w", sealsRecord, err)
-	}
-	return record, nil
-}
-
-// readRecord reads what it has under a key; nothing if that is not there.
-func readRecord(record *corev1.ConfigMap, key string, into any) error {
-	text, ok := record.Data[key]
-	if !ok {
-		return nil
-	}
-	if err := json.Unmarshal([]byte(text), into); err != nil {
-		return fmt.Errorf("the ConfigMap %s is not readable: %w", sealsRecord, err)
-	}
-	return nil
 }

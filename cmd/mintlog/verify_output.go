@@ -13,7 +13,7 @@ import (
 
 var verifyConclusions = map[verify.Result]string{
 	verify.Intact:       "intact",
-	verify.Inconclusive: "cannot tell for the items above; no evidence of tampering",
+	verify.Inconclusive: "cannot tell",
 	verify.Tampered:     "tampered",
 }
 

@@ -38,7 +38,7 @@ type statusError struct {
 func (e *statusError) Error() string { return e.text }
 
 // errNoRow is part of the error where a line of an answer is no row that was asked for.
-var errNoRow = errors.New("read the archive's answer")
+var errNoRow = errors.New("read rows")
 
 // strange says what an answer is that is not VictoriaLogs', and what to do. It shows nothing of a URL that may be secret.
 func strange(asked string, answer *http.Response) string {

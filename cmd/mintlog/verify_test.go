@@ -1,0 +1,78 @@
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/ed25519"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/projector/verify"
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/victorialogs"
+)
+
+func generateSigningKey(t *testing.T) (public string, private ed25519.PrivateKey) {
+	key, private, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	return archive.EncodePublicKey(key), private
+}
+
+func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
+	url := victorialogs.Start(t).URL
+	public, private := generateSigningKey(t)
+	other, _ := generateSigningKey(t)
+	require.NoError(t, archive.New(url, archive.DefaultCluster, nil).Import(t.Context(), private, auditlog.Mints(noon, 0, 3)))
+	rows := victorialogs.Ask(t, url, "*")
+	check := func(export string, flags ...string) (string, error) {
+		return output(t, append([]string{"verify", "--export=" + fileWith(t, export), "--public-key=" + other + "\n" + public}, flags...)...)
+	}
+	var compressed bytes.Buffer
+	writer := gzip.NewWriter(&compressed)
+	_, _ = writer.Write([]byte(rows))
+	require.NoError(t, writer.Close())
+	array := "[\n" + strings.ReplaceAll(strings.TrimSpace(rows), "\n", ",\n") + "\n]"
+	for name, export := range map[string]string{
+		"lines": rows, "array": array, "BOM": "\xef\xbb\xbf" + rows, "gzip": compressed.String(),
+		"UTF-16": "\xff\xfe" + strings.Join(strings.Split(rows, ""), "\x00") + "\x00",
+	} {
+		out, err := check(export, "--strict")
+		assert.NoError(t, err, name)
+		assert.Contains(t, out, "3 rows match their signatures", name)
+	}
+	for name, export := range map[string]string{
+		"cut row": rows[:len(rows)-9], "cut array": array[:len(array)-1], "cut gzip": compressed.String()[:compressed.Len()-4],
+		"HTML": "<html>", "nested": strings.Repeat("[", 1<<20), "endless row": `{"a":"` + strings.Repeat("a", 17<<20),
+	} {
+		_, err := check(export)
+		assert.ErrorContains(t, err, "the export", name)
+	}
+
+	out, err := said(t, rows, "verify", "--export=-", "--public-key="+other+","+public, "-o=json")
+	assert.NoError(t, err)
+	assert.Contains(t, out, `"result": "Intact"`)
+	out, err = said(t, rows, "verify", "--export=-", "--public-key="+other)
+	assert.ErrorContains(t, err, "incomplete")
+	assert.Contains(t, out, "none of the keys signed anything")
+
+	extended := victorialogs.Ask(t, url, `* | format "prod" as env`)
+	out, err = check(extended)
+	assert.NoError(t, err)
+	assert.Contains(t, out, "Cannot tell, because:\n- the field \"env\" was added")
+	_, err = check(extended, "--strict")
+	assert.ErrorContains(t, err, "incomplete")
+	out, err = check(strings.Replace(rows, "jane", "ivan", 1))
+	assert.ErrorContains(t, err, "verification failed")
+	assert.Regexp(t, `(?s)altered +tenant-acme.*Result: tampered`, out)
+}
+
+func TestVerifyPrintsOpenGaps(t *testing.T) {
+	var out strings.Builder
+	require.NoError(t, printVerifyReport(&out, &verify.Report{Result: verify.Inconclusive, Gaps: []gap.Gap{lost(0, 0)}}))
+	assert.Contains(t, out.String(), "- there is an open gap in file:audit.log from "+at(0))
+}
