@@ -9,6 +9,8 @@ import (
 	"github.com/mintlog/mintlog/projector"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -94,12 +96,26 @@ func (c *comparison) explain(different *projector.Rewritten) archive.Reason {
 	if len(c.foreign) > 0 && c.rebuild(c.events, c.log.First) == nil {
 		return archive.ReasonUnsigned
 	}
+	if projected := slices.DeleteFunc(slices.Clone(c.all), c.missedByProjector); len(projected) < len(c.all) && c.rebuild(projected, c.log.First) == nil {
+		return ReasonGap
+	}
 	for _, entry := range c.ledger.Entries {
 		if reason := c.whyNotArchived(entry); reason != "" && c.rebuild(c.all, entry.At.Add(time.Microsecond)) == nil {
 			return reason
 		}
 	}
 	return ""
+}
+
+// missedByProjector reports whether an event lies in an open gap of the projector and left no trace in the history.
+func (c *comparison) missedByProjector(e event.Event) bool {
+	shown, _ := history.Parse(c.secret.Annotations[history.Annotation])
+	attributed := slices.ContainsFunc(c.ledger.Entries, func(entry ledger.Entry) bool {
+		return entry.AuditID == e.AuditID && slices.ContainsFunc(shown.Entries, func(h history.Entry) bool { return h.ID == entry.ID })
+	})
+	return !attributed && slices.ContainsFunc(c.options.Record.Gaps, func(g gap.Gap) bool {
+		return g.Open() && g.Source == gap.Projector && g.Explains(e.StageTimestamp)
+	})
 }
 
 // whyNotArchived returns why the archive lacks the request of a ledger entry. It returns "" if the archive has the
