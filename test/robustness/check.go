@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -58,6 +58,7 @@ func Check(r Record) Verdict {
 		}
 		c.view()
 		c.archive()
+		c.panel()
 	}
 	return v
 }
@@ -273,7 +274,7 @@ func (c *check) lost(server int, a Answer) bool {
 		switch {
 		case f.Kind == kill && f.Of == apiserver(server), f.Kind == fill && f.Of == "log" && server == 0:
 			return a.Ended.After(f.Began.Add(-endLost))
-		case f.Kind == lose:
+		case f.Kind == lose, f.Kind == reinstall:
 			return a.Ended.After(f.Began.Add(-unread))
 		}
 		return false
@@ -286,21 +287,29 @@ func apiserver(number int) string { return fmt.Sprint("kube-apiserver-", number)
 func (c *check) archive() {
 	book := c.Versions[len(c.Versions)-1].Ledger
 	for _, entry := range book.Entries {
-		if entry.Operation.ByPlatform() || slices.ContainsFunc(c.record.Faults, func(f Suffered) bool { return f.Kind == empty && entry.At.Before(f.Ended) }) {
+		if entry.Operation.ByPlatform() || c.erased(entry) {
 			continue
 		}
 		askers, known := c.askers(entry), false
 		for _, change := range c.Changes {
-			e, effect := change.Event, change.Effect()
-			if e.AuditID != entry.AuditID || change.What() != archive.What(entry.Operation) {
+			e, effect := change.Event, change.Effect
+			if e.AuditID != entry.AuditID || change.What() != string(entry.Operation) {
+				continue
+			}
+			if change.Signature == attribution.Unsigned { // until VictoriaLogs has the seal, or the row that was copied
+				c.missing("%s: an unsigned row names %q", c.of(entry), e.User.Username)
 				continue
 			}
 			knows := c.knows(askers, e)
-			if effect == archive.Done && !knows {
+			if effect == attribution.EffectDone && !knows {
 				c.wrong("%s: the archive has it by %q, acting as %q, and it was %s", c.of(entry), e.User.Username, e.EffectiveUser(), names(askers))
 			}
 			// Where mintlog was killed while it wrote, no answer proves anything.
-			known = known || knows && (effect == archive.Done || effect == archive.Unknown && !askers[0].done())
+			// If the commit, which goes through kube-apiserver 0, was not logged either, the archive alone takes it for failed.
+			if knows {
+				unproven := effect == attribution.EffectUnknown || effect == attribution.EffectFailed && c.lost(0, askers[0])
+				known = known || effect == attribution.EffectDone || unproven && !askers[0].done()
+			}
 		}
 		if !known && c.logged(askers) {
 			c.missing("%s: the archive does not know who did it", c.of(entry))

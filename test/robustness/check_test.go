@@ -11,7 +11,7 @@ import (
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/format"
-	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -51,7 +51,8 @@ func settled(t *testing.T, callers ...Caller) *Record {
 		h := a.Versions[len(a.Versions)-1].History
 		h.Entries = append([]history.Entry{{ID: newest.ID, Revision: newest.Revision, By: caller.Effective(), ImpersonatedBy: caller.Through()}}, h.Entries...)
 		a.Versions = append(a.Versions, Version{Ledger: book, Stored: stored, History: h})
-		a.Changes = append(a.Changes, archive.Change{Event: e})
+		a.Changes = append(a.Changes, *attribution.NewChange(attribution.Record{Event: e, Class: attribution.Classify(&e, attribution.Identities{})}))
+		a.Panel = append(a.Panel, "tenant-acme/"+credential+": new password, by "+strings.Replace(caller.String(), " as ", ", acting as ", 1)+" from 10.0.0.7")
 		r.Answers = append(r.Answers, Answer{
 			Request: Request{Caller: caller, Operation: ledger.Mint, AuditID: e.AuditID}, Code: 201, ID: newest.ID, Password: password,
 			Began: time.Now(), Ended: time.Now().Add(time.Millisecond),
@@ -151,4 +152,13 @@ func TestWhatAKillKeptOutOfTheLogHasAWarning(t *testing.T) {
 	assert.Empty(t, Check(*r).Missing)
 	view.Findings = nil
 	assert.Contains(t, strings.Join(Check(*r).Missing, "\n"), "no name and no warning")
+}
+
+func TestPanelThatNamesTheWrongCallerIsFound(t *testing.T) {
+	r := settled(t, byJane, asJane)
+	r.Accounts[0].Panel[1] = r.Accounts[0].Panel[0]
+	assert.Equal(t, []string{
+		credential + ": the panel shows 0 of 1 acknowledged Mints by root as jane",
+		credential + ": the panel shows 2 Mints by jane, who made at most 1",
+	}, Check(*r).Missing)
 }

@@ -26,6 +26,10 @@ const (
 	restore = "restore" // the account Secret of the first account, from a copy that is so old
 	empty   = "empty"   // VictoriaLogs
 	lose    = "lose"    // a stream
+
+	forge     = "forge"   // rows about the first account
+	rekey     = "new key" // for the archiver
+	reinstall = "reinstall"
 )
 
 // suffer does a fault to its end, and remembers it. What it leaves down is started by tend.
@@ -35,7 +39,7 @@ func (h *house) suffer(ctx context.Context, f Suffered) {
 	h.mutex.Lock()
 	h.faults = append(h.faults, f)
 	h.mutex.Unlock()
-	if f.Kind == kill {
+	if f.Kind == kill || f.Kind == reinstall {
 		ctx, cancel := context.WithTimeout(ctx, clientPatience)
 		defer cancel()
 		_ = h.LayAPI(ctx) // else the kube-apiservers take the mint server for gone for up to half a minute
@@ -79,6 +83,12 @@ func (h *house) do(ctx context.Context, f Suffered) error {
 		return h.restore(ctx, f.Credential+event.AccountSecretSuffix, f.For)
 	case empty:
 		return h.restart(ctx, f.Of, 0, func() error { return os.RemoveAll(filepath.Join(h.Directory(), f.Of, "data")) })
+	case forge:
+		return h.forge(ctx, f.Credential)
+	case rekey:
+		return h.restart(ctx, f.Of, f.For, h.newKey)
+	case reinstall:
+		return h.reinstall(ctx)
 	case lose:
 		return h.lose(ctx, f.Of)
 	}

@@ -2,19 +2,24 @@ package main
 
 import (
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/test/sandbox"
 	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/victorialogs"
 	"github.com/mintlog/mintlog/test/wait"
 )
 
@@ -29,7 +34,8 @@ type house struct {
 	leave     func()   // has nobody start what ends any more
 
 	mutex  sync.Mutex
-	faults []Suffered // of all runs
+	faults []Suffered          // of all runs
+	keys   []ed25519.PublicKey // all that the archiver has had
 }
 
 // open starts everything. It has to run privately.
@@ -65,7 +71,7 @@ func (h *house) close() error {
 }
 
 func (h *house) furnish(ctx context.Context) error {
-	if err := h.use(h.Binary()); err != nil {
+	if err := errors.Join(h.use(h.Binary()), h.newKey()); err != nil {
 		return err
 	}
 	var err error
@@ -145,7 +151,14 @@ func (h *house) look(ctx context.Context, r *Record) error {
 		a.View = *view
 		a.Changes = nil
 		q := archive.Query{Namespace: sandbox.TenantAcme, Credential: a.Credential, Start: secret.CreationTimestamp.Add(-time.Minute), End: time.Now().Add(time.Minute)}
-		if err := h.archived.Changes(ctx, q, sandbox.Namespace, func(c *archive.Change) error { a.Changes = append(a.Changes, *c); return nil }); err != nil {
+		o := archive.ChangeOptions{Own: attribution.InNamespace(sandbox.Namespace), Keys: h.publicKeys()}
+		o.Now = time.Now()
+		if err := h.archived.ListChanges(ctx, q, o, func(c *attribution.Change) error { a.Changes = append(a.Changes, *c); return nil }); err != nil {
+			return err
+		}
+		if err := attempt(func(t require.TestingT) {
+			a.Panel = victorialogs.WhoSettled(t, h.VictoriaLogsURL(), sandbox.TenantAcme, regexp.QuoteMeta(a.Credential))
+		}); err != nil {
 			return err
 		}
 	}

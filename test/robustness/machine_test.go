@@ -31,3 +31,26 @@ func TestNoTrafficAndNoFaultMakesAHistoryLie(t *testing.T) {
 	t.Log("\n" + found.String())
 	require.NoError(t, h.close())
 }
+
+// Random schedules rarely have these faults.
+func TestForgedRowsKeyRotationAndReinstall(t *testing.T) {
+	h, err := open(t.Context())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, h.close()) }()
+	before, err := h.play(t.Context(), "before", written(
+		[]Fault{{Kind: forge}, {At: 6 * time.Second, Kind: rekey, Of: "archive"}}, from(asJane, 0), from(byRoot, 7*time.Second)))
+	require.NoError(t, err)
+	assert.Equal(t, Verdict{Checked: 2}, h.settle(t.Context(), before, 2*time.Minute))
+	require.NoError(t, h.forge(t.Context(), before.Accounts[0].Credential))
+
+	require.NoError(t, h.reinstall(t.Context())) // not recorded as a fault, so that it excuses nothing
+	after, err := h.play(t.Context(), "after", written(nil, from(byJane, 0)))
+	require.NoError(t, err)
+	assert.Equal(t, Verdict{Checked: 1}, h.settle(t.Context(), after, 2*time.Minute))
+	require.NoError(t, h.look(t.Context(), before))
+	assert.Equal(t, Verdict{Checked: 2}, Check(*before))
+	rows, histories, err := h.verify(t.Context())
+	require.NoError(t, err)
+	assert.Empty(t, append(rows, histories...))
+	assert.Len(t, h.publicKeys(), 3)
+}

@@ -66,7 +66,7 @@ var mutants = []mutant{
 	},
 	{
 		"who acts for another is forgotten", "projector/fold.go",
-		"attributed.ImpersonatedBy = impersonator(first)", "",
+		"attributed.ImpersonatedBy = attribution.Impersonator(&first)", "",
 		written(nil, from(asJane, 0)), `names "jane" through ""`,
 	},
 	{
@@ -197,11 +197,8 @@ func (h *house) try(ctx context.Context, name string, of ...mutant) (string, err
 	if err := settling.Wait(); err != nil {
 		return "", err
 	}
-	said, err := h.verify(ctx)
-	if strings.Contains(said, "\nIN THE LOG") { // histories may be those of mutants before
-		found = append(found, said)
-	}
-	return strings.Join(found, ""), err
+	rows, _, err := h.verify(ctx) // histories may be those of mutants before
+	return strings.Join(append(found, rows...), ""), err
 }
 
 // source is the file with the mistake in it.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -41,7 +41,8 @@ type Account struct {
 	Credential string
 	Versions   []Version // of the Secret, as they were seen; the last is the present one
 	View       v1alpha1.Credential
-	Changes    []archive.Change // newest first
+	Changes    []attribution.Change // newest first
+	Panel      []string             // the lines of the Grafana panel
 }
 
 // A Version is one state of an account Secret.

@@ -154,6 +154,12 @@ func (d *drawer) fault(at time.Duration) {
 		f.Kind, f.Of, f.For = empty, "victoria-logs", 0
 	case n < 604:
 		f.Kind, f.Of, f.For = lose, "MINTLOG_EVENTS", 0
+	case n < 612: // so does this one
+		f.Kind, f.Of, f.For = reinstall, "mintlog", 0
+	case n < 660:
+		f.Kind, f.Of, f.For = forge, "rows", 0
+	case n < 690:
+		f.Kind, f.Of = rekey, "archive"
 	}
 	d.Faults = append(d.Faults, f)
 }

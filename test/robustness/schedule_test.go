@@ -40,7 +40,8 @@ func TestSchedulesHoldEveryKindOfTrafficAndOfFault(t *testing.T) {
 	for _, victim := range victims {
 		assert.True(t, seen[kill+" "+victim] && seen[hang+" "+victim], victim)
 	}
-	for _, fault := range []string{"disk full stream", "disk full checkpoint", "disk full log", "rotate kube-apiserver-0", "restore account Secret", "empty victoria-logs", "lose MINTLOG_EVENTS"} {
+	for _, fault := range []string{"disk full stream", "disk full checkpoint", "disk full log", "rotate kube-apiserver-0", "restore account Secret", "empty victoria-logs", "lose MINTLOG_EVENTS",
+		"forge rows", "new key archive", "reinstall mintlog"} {
 		assert.True(t, seen[fault], fault)
 	}
 }

@@ -77,7 +77,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// last looks at what all runs have left: no password may stand anywhere, and mintlog verify has to find nothing.
+// last looks at what all runs have left: no password may stand anywhere, and mintlog verify has to find the forged
+// rows and nothing else.
 func (h *house) last(ctx context.Context, t *table) error {
 	if err := h.heal(ctx); err != nil {
 		return err
@@ -89,27 +90,9 @@ func (h *house) last(ctx context.Context, t *table) error {
 	for _, file := range leaks {
 		t.found("a password stands in " + file)
 	}
-	if slices.ContainsFunc(h.since(time.Time{}), func(f Suffered) bool { return f.Kind == empty || f.Kind == lose }) {
-		return nil // what is gone is missed, and rightly
-	}
-	said, err := h.verify(ctx)
-	if said != "" {
-		t.found("mintlog verify says: " + said)
+	rows, histories, err := h.verify(ctx)
+	for _, unexplained := range append(rows, histories...) {
+		t.found("mintlog verify: " + unexplained)
 	}
 	return err
-}
-
-// verify is what mintlog verify says, if it finds something.
-func (h *house) verify(ctx context.Context) (string, error) {
-	said := ""
-	err := wait.Until(ctx, func(ctx context.Context) (err error) { // the public key comes within half a minute
-		if said, err = h.Output(ctx, sandbox.ClusterAdmin, "mintlog", "verify"); said == "" {
-			return err
-		}
-		if err == nil {
-			said = ""
-		}
-		return nil
-	})
-	return said, err
 }
