@@ -8,14 +8,17 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mintlog/mintlog/projector"
+	"github.com/mintlog/mintlog/projector/seals"
+	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
@@ -70,11 +73,24 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	onCore := func(cpu time.Duration) string {
 		return perSecond(float64(b.options.events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
 	}
+	size, memoryGoal := fmt.Sprintf("%d events and %d accounts", b.options.events, accounts), "≤ 128 MiB"
+	if b.options.events > 200_000 {
+		memoryGoal = "≤ 512 MiB"
+	}
 	return []figure{
-		{fmt.Sprintf("%d events from the stream into VictoriaLogs, signed, each read back when it was on disk", b.options.events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
-		{fmt.Sprintf("mintlog verify of %d events and the histories of %d accounts; the goal is for a million and 100,000", b.options.events, accounts),
-			took.Round(100*time.Millisecond).String() + ", " + mib(resident) + " more resident", onCore(verifying), "-", "≤ 2m"},
+		{fmt.Sprintf("archiving %d events: signed, stored and read back", b.options.events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
+		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ 2m for a million"},
+		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", memoryGoal},
 	}, err
+}
+
+// randomID is reproducible, and as incompressible as a real ID.
+func randomID(kind string, account, n int) uuid.UUID {
+	return uuid.NewSHA1(uuid.Nil, fmt.Append(nil, kind, account, n))
+}
+
+func randomHex(kind string, account, n int) string {
+	return strings.ReplaceAll(randomID(kind, account, n).String(), "-", "")
 }
 
 func accountNamed(i int) (namespace, credential string) {
@@ -86,6 +102,7 @@ func eventsOf(begin time.Time, i int) []event.Event {
 	var list []event.Event
 	for n := range mintsEach {
 		e := auditlog.Mint(begin.Add(time.Duration(n)*2*time.Hour), i*mintsEach+n)
+		e.AuditID = randomID("audit", i, n).String()
 		e.ObjectRef.Namespace, e.ObjectRef.Name = accountNamed(i)
 		list = append(list, e, auditlog.Write(e, time.Millisecond, auditlog.MintServer, "update"))
 	}
@@ -95,10 +112,10 @@ func eventsOf(begin time.Time, i int) []event.Event {
 // secretOf is the account's Secret as the mint server and the projector have left it.
 func secretOf(begin time.Time, i int) *corev1.Secret {
 	namespace, credential := accountNamed(i)
-	book, shown := ledger.Ledger{Account: fmt.Sprintf("%032x", i)}, history.History{}
+	book, shown := ledger.Ledger{Account: randomHex("account", i, 0)}, history.History{}
 	for n, e := range eventsOf(begin, i) {
 		if n%2 == 0 {
-			id := fmt.Sprintf("%032x", n)
+			id := randomHex("entry", i, n)
 			book = book.Append(ledger.Entry{
 				ID: id, Operation: ledger.Mint, At: e.RequestReceivedTimestamp.Add(2 * time.Millisecond), AuditID: e.AuditID,
 				Caller: book.CallerDigest(e.AuditID, e.User.Username), Stored: book.StoredDigest(e.AuditID, nil),
@@ -124,6 +141,7 @@ func (b *bencher) archiveAll(ctx context.Context, to *archive.Archive, s *stream
 }
 
 func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, accounts int, key ed25519.PublicKey) (time.Duration, float64, error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the default, whatever GOGC the build used
 	debug.FreeOSMemory()
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the most resident counts from here
 		return 0, 0, err
@@ -133,21 +151,22 @@ func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, 
 		return 0, 0, err
 	}
 	began := time.Now()
-	histories := projector.NewRebuild([]string{auditlog.MintServer})
-	for i := range accounts {
-		histories.Add(secretOf(begin, i))
-	}
-	verdict, err := archived.Verify(ctx, archive.VerifyOptions{
-		Keys: []ed25519.PublicKey{key}, Now: time.Now(), Event: histories.Take, Tell: func(string, int) {},
+	report, err := verify.Cluster(ctx, verify.Options{
+		Archive: archived, Record: &seals.Record{Keys: []ed25519.PublicKey{key}}, OwnUsers: []string{auditlog.MintServer}, Now: began,
+		Secrets: func(_ context.Context, handle func(*corev1.Secret)) error {
+			for i := range accounts {
+				handle(secretOf(begin, i))
+			}
+			return nil
+		},
 	})
 	if err != nil {
 		return 0, 0, err
 	}
-	different := histories.Differences(verdict.First, time.Now(), nil)
 	took := time.Since(began)
 	resident, err := memory(os.Getpid(), "VmHWM")
-	if len(verdict.Differences)+len(different) > 0 {
-		err = errors.Join(err, fmt.Errorf("%d differences in the log and %d histories, where there are none", len(verdict.Differences), len(different)))
+	if report.Result != verify.Intact || report.Accounts != accounts {
+		err = errors.Join(err, fmt.Errorf("an honest archive is %s, with %d of %d accounts: %+v", report.Result, report.Accounts, accounts, report.Log))
 	}
 	return took, resident - before, err
 }
