@@ -1,4 +1,4 @@
-# "mintlog replay" on the volume of the mode "all", whose pod must be gone meanwhile (no mints are answered):
+# Runs "mintlog replay" on the volume of mode "all". mintlog must be stopped meanwhile, so mints fail:
 #   kubectl --namespace mintlog scale statefulset/mintlog --replicas 0
 #   kubectl --namespace mintlog create --filename deploy/examples/operators/replay.yaml
 #   kubectl --namespace mintlog wait pod/mintlog-replay --for jsonpath='{.status.phase}'=Succeeded --timeout 10m
@@ -11,11 +11,11 @@ metadata: {name: mintlog-replay}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
-  # As the chart's pod: ingest.files.runAsUser, or 65532 where the log comes by webhook.
+  # Use the same user as the mintlog pod: ingest.files.runAsUser, or 65532 with the audit webhook.
   securityContext: {runAsUser: 0, runAsGroup: 0, fsGroup: 0, seccompProfile: {type: RuntimeDefault}}
   containers:
     - name: replay
-      image: ghcr.io/mintlog/mintlog:0.1.0
+      image: ghcr.io/mintlog/mintlog:0.3.0
       args: [replay, --state=/var/lib/mintlog, "--victorialogs=http://victoria-logs.logs:9428", --since=30d]
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       volumeMounts:
