@@ -104,9 +104,11 @@ func (c *cluster) list(ctx context.Context, resource schema.GroupVersionResource
 
 // accountSecrets gives all account Secrets, a page at a time.
 func (c *cluster) accountSecrets(ctx context.Context, handle func(*corev1.Secret)) error {
-	err := pager.New(func(ctx context.Context, o metav1.ListOptions) (apiruntime.Object, error) {
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (apiruntime.Object, error) {
 		return c.client.CoreV1().Secrets(metav1.NamespaceAll).List(ctx, o)
-	}).EachListItem(ctx, metav1.ListOptions{LabelSelector: event.AccountLabel + "=true"}, func(o apiruntime.Object) error {
+	})
+	pages.PageBufferSize = 1 // the default holds 5,000 Secrets
+	err := pages.EachListItem(ctx, metav1.ListOptions{LabelSelector: event.AccountLabel + "=true"}, func(o apiruntime.Object) error {
 		handle(o.(*corev1.Secret))
 		return nil
 	})
