@@ -125,10 +125,13 @@ func (j *Joiner) emit() error {
 	if survived && c.MayBeDryRun() {
 		c.Effect = EffectDryRun
 	}
-	if j.options.Account != nil && c.dependsOnAccount() && j.options.Now.Sub(c.Event.StageTimestamp) > accountLag {
+	if j.options.Account != nil && c.dependsOnAccount() {
 		if account := j.options.Account(&c.Event); account != nil {
 			account.correct(c, j.logsCommits)
 		}
+	}
+	if c.Effect == EffectUndone && j.options.Now.Sub(c.Event.StageTimestamp) < accountLag {
+		c.Effect = EffectDone
 	}
 	return j.handle(c)
 }
