@@ -1,23 +1,25 @@
 #!/usr/bin/env bash
-# Fails if the exported Go API outside test/ is incompatible with a release in apidiff/.
-# "apidiff.sh CHECKOUT VERSION" records the API of a release.
+# Fails if the exported Go API outside test/ is incompatible with a release in apidiff/. Each archive there holds the
+# importable packages of one release, so the check needs no git history. "apidiff.sh COMMIT VERSION" adds one.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+if [ $# -gt 0 ]; then
+  exec git archive -9 --output "test/tools/apidiff/${2:?a version is required}.tar.gz" "$1" go.mod go.sum cmd ingest mint projector store \
+    ':!*_test.go' ':!*/testdata/*' ':!*.js' ':!*.LICENSE' ':!cmd/mintlog' ':!cmd/kubectl-credentials' ':!cmd/fluentbit'
+fi
+
 apidiff=$(go -C test/tools/apidiff tool -n apidiff)
 module=$(go list -m)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-
-(cd "${1:-.}" && "$apidiff" -m -w "$scratch/current" "$module")
-if [ $# -gt 0 ]; then
-  gzip -9n <"$scratch/current" >"test/tools/apidiff/${2:?a version is required}.api.gz"
-  exit
-fi
-for release in test/tools/apidiff/*.api.gz; do
-  gzip -dc "$release" >"$scratch/release"
-  "$apidiff" -m -incompatible "$scratch/release" "$scratch/current" >"$scratch/report" 2>&1 || { cat "$scratch/report" >&2; exit 1; }
-  if grep -vE "^Ignoring internal package|^- (\./|package $module/)test/" "$scratch/report"; then
-    echo "these changes break programs written against $(basename "$release" .api.gz)" >&2
+for archive in test/tools/apidiff/*.tar.gz; do
+  release=$(basename "$archive" .tar.gz)
+  mkdir "$scratch/$release"
+  tar -xzf "$archive" -C "$scratch/$release"
+  (cd "$scratch/$release" && "$apidiff" -m -w "$scratch/api" "$module")
+  "$apidiff" -m -incompatible "$scratch/api" "$module" >"$scratch/report" 2>&1 || { cat "$scratch/report" >&2; exit 1; }
+  if grep -v '^Ignoring internal package' "$scratch/report"; then
+    echo "these changes break programs written against $release" >&2
     exit 1
   fi
 done
