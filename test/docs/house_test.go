@@ -84,6 +84,9 @@ func startPod(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	require.NoError(t, cluster.LayAPI(ctx))
+	set.Status.Replicas, set.Status.ReadyReplicas = 1, 1 // the sandbox runs no StatefulSet controller
+	_, err = cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace).UpdateStatus(ctx, set, metav1.UpdateOptions{})
+	require.NoError(t, err)
 }
 
 // showCertificate puts what the sandbox's API is served with where the chart has its own: there the doctor looks at it.

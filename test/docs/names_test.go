@@ -53,6 +53,8 @@ var (
 	theirs = regexp.MustCompile(`^(audit-(log|policy|webhook)-.*|requestheader-.*|` + // kube-apiserver's
 		`namespace|filename|create-namespace|values|for|timeout|type|patch-file|raw|minify|flatten|output|subresource|as|as-group|list|selector|field-selector|all-namespaces|recursive|` + // kubectl's and helm's
 		`bound-object-(kind|name)|duration|set|from-file|server-side|host|username|command|` +
+		`take-ownership|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|` + // helm's and kubectl's
+		`env-file|use-service-account-credentials|log-group-name|log-stream-name-prefix|filter-pattern|` + // docker's, kube-controller-manager's and aws's
 		`config|retain|name|tag|image|` + // kind's and docker's
 		`data-urlencode|bump-revision|mark-compacted|data-dir|initial-cluster|initial-advertise-peer-urls)$`)
 )
@@ -123,7 +125,7 @@ func TestEachValueOfTheChartThatAPageNamesIsThere(t *testing.T) {
 	for page, text := range pages(t) {
 		for _, found := range regexp.MustCompile("`([a-z][a-zA-Z]*(?:\\.[a-zA-Z]+)+)(?:: [^`]*)?`").FindAllStringSubmatch(text, -1) {
 			path := strings.Split(found[1], ".")
-			if values[path[0]] == nil || path[len(path)-1] == "json" {
+			if values[path[0]] == nil || slices.Contains([]string{"json", "conf", "crt", "key"}, path[len(path)-1]) {
 				continue // something else with dots
 			}
 			named++
@@ -203,6 +205,7 @@ func TestWhateverAReaderMayMeetHasItsPlaceOnHisPage(t *testing.T) {
 	f("api.md", 12, v1alpha1.OriginNotIssued, v1alpha1.OriginMigrated, v1alpha1.OriginMinted, v1alpha1.OriginRevoked,
 		v1alpha1.AttributionAuditLog, v1alpha1.AttributionPlatform, v1alpha1.AttributionPending, v1alpha1.AttributionUnattributed,
 		v1alpha1.AttributionExpired, v1alpha1.ResponseSuccess, v1alpha1.ResponseUnknown, v1alpha1.FindingNotServed)
+	all["docs/api.md"] += all["docs/accountsets.md"] // it has the reasons of the Ready condition
 	f("api.md", 8, constants(t, "mint/controller", "reason")...)
 	f("kms.md", 15, constants(t, "mint/kms", "reason")...)
 	f("kinds.md", 5, definition.ValuesMap, definition.ValuesList, definition.Static, definition.Expression, definition.Webhook)

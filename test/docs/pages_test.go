@@ -28,21 +28,17 @@ func quickstart(t *testing.T) {
 	t.Helper()
 	install.Do(func() {
 		follow(t, "docs/quickstart.md", "tenant-demo", openShell(t, environment(t, sandbox.ClusterAdmin)...), map[string]func(){
-			"make build":             nil, // the Makefile's target, behind which the tests run
-			"kind ":                  nil, // the sandbox is the cluster, with kind.yaml's flags
-			"make release":           func() { packChart(t) },
-			"docker exec":            func() { require.FileExists(t, cluster.AuditLog(0)) },
-			"kubectl rollout status": func() { startPod(t) }, // there is no kubelet
-			"kubectl port-forward":   nil,                    // the sandbox's VictoriaLogs
+			"kind ":                   nil, // the sandbox is the cluster, with kind.yaml's flags
+			"make build release":      func() { packChart(t) },
+			"kubectl wait apiservice": func() { startPod(t) }, // there is no kubelet
+			"kubectl port-forward":    nil,                    // the sandbox's VictoriaLogs
 		})
 		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantAcme, sandbox.TenantBeta)
 		require.NoError(t, err, out)
 		layApplication(t, sandbox.TenantAcme, "orders")
-		for _, name := range []string{"orders", "ci", "gitlab", "terraform"} {
-			layApplication(t, sandbox.TenantBeta, name)
-		}
+		layApplication(t, sandbox.TenantBeta, "orders")
 		require.NoError(t, cluster.AwaitAccounts(t.Context(), sandbox.TenantAcme, len(logins)))
-		require.NoError(t, cluster.AwaitAccounts(t.Context(), sandbox.TenantBeta, 4*len(logins)))
+		require.NoError(t, cluster.AwaitAccounts(t.Context(), sandbox.TenantBeta, len(logins)))
 		caughtUp(t, sandbox.TenantAcme)
 		caughtUp(t, sandbox.TenantBeta)
 		installed = true
@@ -74,11 +70,12 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		}},
 		{"docs/kinds.md", sandbox.ClusterAdmin, nil},
 		{"docs/operators.md", sandbox.ClusterAdmin, map[string]func(){
-			"helm install mintlog":               nil, // the quickstart's
-			"kubectl patch crd":                  nil, // test/chart applies the patch to Cozystack's definition
-			"mintlog unenroll":                   nil, // test/chart takes namespaces out, and uninstalls
-			"kubectl create secret generic nats": nil, // test/chart runs each part with its key
+			"kubectl create namespace": nil, // test/cluster installs
+			"kubectl patch crd":        nil, // test/chart applies the patch to Cozystack's definition
+			"mintlog enrolled":         nil, // test/cluster uninstalls
 		}},
+		{"docs/migration.md", sandbox.ClusterAdmin, map[string]func(){"kubectl exec": nil}}, // test/engines runs that SQL
+		{"docs/accountsets.md", sandbox.ClusterAdmin, nil},
 		{"docs/recover.md", sandbox.ClusterAdmin, map[string]func(){
 			"kubectl debug node":       nil, // there is no kubelet; test/ha loses the stream and reads the files again
 			"etcdutl snapshot restore": nil, // test/ha takes etcd back
@@ -86,6 +83,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		{"docs/reviewers.md", sandbox.ClusterAdmin, nil},
 		{"docs/locked-out.md", sandbox.ClusterAdmin, map[string]func(){"kubectl credentials mint": nil}}, // as the page for tenants does
 		{"docs/examples.md", sandbox.ClusterAdmin, nil},
+		{"docs/verify.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil}}, // projector/verify rotates and revokes keys
 	} {
 		t.Run(page.name, func(t *testing.T) {
 			if page.person == sandbox.Jane {
@@ -130,17 +128,17 @@ func TestThePagesLinkToWhatIsThere(t *testing.T) {
 				path = filepath.Join(filepath.Dir(page), target.file)
 			}
 			_, err := os.Stat(filepath.Join(cluster.Root(), path))
-			require.NoError(t, err, "%s links to %s", page, path)
+			assert.NoError(t, err, "%s links to %s", page, path)
 			if target.section != "" {
 				assert.Contains(t, sections(all[path]), target.section, "%s links to a section of %s", page, path)
 			}
 		}
 		for _, path := range ours.FindAllString(text, -1) {
-			if strings.HasPrefix(path, "deploy/mintlog") { // kubectl's word for a Deployment
+			if strings.HasPrefix(path, "deploy/mintlog") || path == "deploy/orders" || path == "deploy/NAME" { // kubectl's word for a Deployment
 				continue
 			}
 			_, err := os.Stat(filepath.Join(cluster.Root(), path))
-			require.NoError(t, err, "%s names %s", page, path)
+			assert.NoError(t, err, "%s names %s", page, path)
 		}
 	}
 }

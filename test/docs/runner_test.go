@@ -239,10 +239,12 @@ type link struct{ file, section string }
 
 var linkText = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 
+var codeBlock = regexp.MustCompile("(?s)```.*?```")
+
 // links are those of a page that do not lead away.
 func links(text string) []link {
 	var all []link
-	for _, found := range linkText.FindAllStringSubmatch(text, -1) {
+	for _, found := range linkText.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
 		all = append(all, link{found[1], found[2]})
 	}
 	return all
