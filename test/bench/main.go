@@ -29,6 +29,10 @@ func main() {
 	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has; the goals are for a million")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.Parse()
+	if flag.NArg() > 0 {
+		fmt.Fprintf(os.Stderr, "bench: unexpected argument %q: select scenarios with -run\n", flag.Arg(0))
+		os.Exit(2)
+	}
 	if *list {
 		for _, s := range scenarios {
 			fmt.Printf("%-14s%s\n", s.name, s.what)
@@ -68,6 +72,7 @@ func (s scenario) run(b *bencher, ctx context.Context) (figures []figure, err er
 var scenarios = []scenario{
 	{"scan", "an audit log in which one line in 10,000 is ours, read from a file", (*bencher).scan},
 	{"decode", "an audit log in which every line is ours", (*bencher).decode},
+	{"wholog", "who accessed a Secret, from 1 GiB of audit log", (*bencher).whoLog},
 	{"publish", "the same, published durably", (*bencher).publish},
 	{"webhook", "kube-apiserver's audit webhook at its full rate, for a minute", (*bencher).webhook},
 	{"applications", "10,000 applications of three accounts each, in 500 namespaces", (*bencher).applications},
