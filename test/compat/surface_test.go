@@ -152,13 +152,14 @@ func sources(t *testing.T, directories ...string) string {
 // TestStoredDataOpensWhole compares the real output of who.
 func TestReleasedNamesRemainInTheSource(t *testing.T) {
 	for kind, source := range map[string]string{
-		"env": sources(t, "cmd"), "reason": sources(t, "mint"), "fluentbit": sources(t, "cmd/fluentbit/instance"),
+		"reason": sources(t, "mint"), "fluentbit": sources(t, "cmd/fluentbit/instance"),
 	} {
 		surface.Check(t, kind, func(name string) bool { return strings.Contains(source, `"`+name+`"`) })
 	}
 	commands := sources(t, "cmd/mintlog", "cmd/internal")
+	surface.Check(t, "env", func(name string) bool { return strings.Contains(commands, name) })
 	outputs := map[string]string{
-		"who": commands, "verify": commands, "doctor": sources(t, "mint/doctor"), "mint": sources(t, "cmd/kubectl-credentials"),
+		"who": commands, "verify": sources(t, "projector/verify"), "doctor": sources(t, "mint/doctor"), "mint": sources(t, "cmd/kubectl-credentials"),
 	}
 	surface.Check(t, "json", func(item string) bool {
 		command, field, _ := strings.Cut(item, " ")

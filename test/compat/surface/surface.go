@@ -6,6 +6,7 @@ package surface
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,10 @@ func Check(t testing.TB, kind string, offered func(item string) bool) {
 	}
 }
 
+// detectedDefaults matches the flags that had a fixed default in 0.1.0, and whose value 0.2.0 derived from the
+// installation instead. They override what is detected, so they have no default of their own.
+var detectedDefaults = regexp.MustCompile(`^((doctor|enroll|enrolled|unenroll) --(namespace|\w+-service-account)|doctor --(retention|serving-secret|timeout)|who --mint-user)$`)
+
 // CheckCommands checks a binary's commands, flags and defaults, including hidden ones. Some commands validate a flag's
 // value only when they run, so accepts is asked about each released value that parses.
 func CheckCommands(t testing.TB, binary string, newRoot func() *cobra.Command, accepts func(path []string, flag, value string) bool) {
@@ -76,6 +81,8 @@ func CheckCommands(t testing.TB, binary string, newRoot func() *cobra.Command, a
 		switch flag := lookUp(command, name); {
 		case flag == nil:
 			return false
+		case hasDefault && detectedDefaults.MatchString(item):
+			return true
 		case hasDefault:
 			return strings.EqualFold(flag.DefValue, wantDefault)
 		case hasValue:

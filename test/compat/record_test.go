@@ -1,0 +1,163 @@
+//go:build record
+
+package compat_test
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/wait"
+)
+
+var releases = flag.String("releases", "", "VERSION=BINARY of the release to record; more, separated by commas, then run on its data in turn")
+
+const (
+	withoutPolicies = "--admission-policies=warn"
+	// A release offers no signal for these, so the recorder outwaits its timers.
+	heartbeatAndSealsWritten = 35 * time.Second
+	receivedEventsProjected  = 65 * time.Second
+)
+
+// TestRecord writes testdata/<release>/stored.zip with a release's own binary. See README.md.
+func TestRecord(t *testing.T) {
+	chain := strings.Split(*releases, ",")
+	name, binary, ok := strings.Cut(chain[0], "=")
+	require.True(t, ok, "-releases is required")
+	i := newInstallation(t, sandbox.Open(t, sandbox.Options{Apiservers: 1}))
+	i.kubectl(sandbox.ClusterAdmin, "delete validatingadmissionpolicybindings --all")
+	// Each release needs different RBAC, so its ServiceAccounts get everything too.
+	i.kubectl(sandbox.ClusterAdmin, "create clusterrolebinding writers --clusterrole=cluster-admin --user=ivan --user=olga --user=root --group=system:serviceaccounts:mintlog")
+	// The release reads a copy of the log, which can be emptied while kube-apiserver runs.
+	tail, err := i.Run(t.Context(), "tail", "/bin/sh", "-c", `exec tail -n0 -F "$0" >>"$1"`, i.AuditLog(0), i.path(auditLogFile))
+	require.NoError(t, err)
+	defer tail.Kill()
+
+	release := i.start(binary, withoutPolicies)
+	i.changePasswords()
+	require.NoError(t, release.Stop())
+	require.NoError(t, os.Truncate(i.path(auditLogFile), 0))
+	require.NoError(t, i.RestartAll(t.Context(), release))
+	i.sendWebhookBatch()
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: unread + "/mint"})
+	time.Sleep(heartbeatAndSealsWritten)
+	i.write(credentialsFile, i.kubectl(sandbox.Jane, "get credentials -o json"))
+	who := exec.Command(binary, "who", "-o", "json")
+	who.Env = i.Environment(sandbox.ClusterAdmin)
+	printed, err := who.Output()
+	require.NoError(t, err)
+	i.write(whoFile, printed)
+	require.NoError(t, release.Stop())
+	i.overwritePassword(sandbox.Ivan, unread)
+	wait.True(t, func() bool { return strings.Contains(string(readFile(t, i.path(auditLogFile))), `"ivan"`) })
+	i.save(name)
+
+	for _, next := range chain[1:] {
+		version, binary, _ := strings.Cut(next, "=")
+		release = i.start(binary, withoutPolicies)
+		require.NoError(t, i.LayAPI(t.Context()))
+		i.kubectl(sandbox.TenantRoot, "label secret "+patched+".account "+restored+".account upgraded-to-"+version+"=true")
+		time.Sleep(receivedEventsProjected)
+		require.NoError(t, release.Stop())
+		name += "-then-" + version
+		i.save(name)
+	}
+}
+
+func (i *installation) changePasswords() {
+	t, ctx := i.t, i.t.Context()
+	require.NoError(t, i.LayAPI(ctx))
+	require.NoError(t, i.LayKind(ctx))
+	_, err := i.LayApplication(ctx, sandbox.TenantAcme, "orders", "minted", "patched", "restored", "unread")
+	require.NoError(t, err)
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: minted + "/mint"})
+	i.change(sandbox.Call{Person: sandbox.TenantRoot, As: sandbox.Jane, Path: minted + "/mint"})
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: minted + "/revoke"})
+	i.overwritePassword(sandbox.Ivan, patched)
+	i.overwritePassword(sandbox.Olga, patched)
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: restored + "/mint"})
+	backup, err := i.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(sandbox.TenantAcme).Get(ctx, restored+".account", metav1.GetOptions{})
+	require.NoError(t, err)
+	time.Sleep(ledger.ClockSkew) // a mint closer to the account's creation is never reported as Uncommitted
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: restored + "/mint"})
+	require.NoError(t, i.PutBack(ctx, backup))
+	wait.True(t, func() bool {
+		shown, err := i.View(ctx, sandbox.Call{Person: sandbox.Jane, Path: restored})
+		return err == nil && slices.ContainsFunc(shown.Status.Findings, func(f v1alpha1.Finding) bool { return f.Type == "Restored" })
+	})
+}
+
+func (i *installation) change(call sandbox.Call) {
+	status, err := i.Mint(i.t.Context(), call)
+	require.NoError(i.t, err)
+	require.NoError(i.t, i.AwaitNamed(i.t.Context(), sandbox.Call{Person: sandbox.Jane, Path: filepath.Dir(call.Path)}, status.ID, sandbox.Jane))
+}
+
+func (i *installation) overwritePassword(person, credential string) {
+	i.kubectl(person, "patch secret "+credential+`.account -p {"stringData":{"password":"set-by-`+person+`"}}`)
+}
+
+func (i *installation) sendWebhookBatch() {
+	config, err := clientcmd.BuildConfigFromFlags("", i.webhook.Kubeconfig)
+	require.NoError(i.t, err)
+	client, err := rest.HTTPClientFor(config)
+	require.NoError(i.t, err)
+	post(i.t, client, config.Host, []byte(`{"kind":"EventList","apiVersion":"audit.k8s.io/v1","items":[]}`))
+}
+
+func (i *installation) kubectl(person, line string) []byte {
+	out, err := i.Output(i.t.Context(), person, "kubectl", strings.Fields("--namespace="+sandbox.TenantAcme+" "+line)...)
+	require.NoError(i.t, err)
+	return []byte(out)
+}
+
+func (i *installation) write(name string, content []byte) {
+	require.NoError(i.t, os.WriteFile(i.path(name), content, 0o600))
+}
+
+func (i *installation) save(name string) {
+	t := i.t
+	var objects []*unstructured.Unstructured
+	for _, resources := range []string{"helmreleases,secrets,roles,rolebindings", "configmaps --namespace=" + sandbox.Namespace} {
+		for _, object := range parse[struct{ Items []*unstructured.Unstructured }](t, i.kubectl(sandbox.ClusterAdmin, "get -o json "+resources)).Items {
+			if strings.Contains(object.GetName(), "orders") || object.GetKind() == "ConfigMap" && strings.HasPrefix(object.GetName(), "mintlog-") {
+				objects = append(objects, object)
+			}
+		}
+	}
+	i.write(objectsFile, encode(t, objects))
+	i.write(rowsFile, []byte(victorialogs.Ask(t, i.VictoriaLogsURL(), "*")))
+	withBuckets(t, i.directory, func(ctx context.Context, js jetstream.JetStream, bucket jetstream.Stream) {
+		config := bucket.CachedInfo().Config
+		config.MaxAge = 0 // or the values would be gone before unpack could refresh them
+		_, err := js.UpdateStream(ctx, config)
+		require.NoError(t, err)
+		if gaps, err := bucket.GetLastMsgForSubject(ctx, "$KV.mintlog_gaps.gaps"); err == nil {
+			i.write(gapsFile, gaps.Data)
+		}
+	})
+	require.NoError(t, os.MkdirAll(filepath.Join("testdata", name), 0o755))
+	file, err := os.Create(filepath.Join("testdata", name, "stored.zip"))
+	require.NoError(t, err)
+	archive := zip.NewWriter(file)
+	require.NoError(t, errors.Join(archive.AddFS(os.DirFS(i.directory)), archive.Close(), file.Close()))
+}
