@@ -105,7 +105,7 @@ func (f *migrateFlags) command(name, short, long string, do func(*migrate.Migrat
 			m.Tell = func(notes []migrate.Note) {
 				tell(notes)
 				applications++
-				at("applications so far: %d", applications)
+				at("application checks so far: %d", applications)
 			}
 			left, err := do(m, c.Context())
 			stop()

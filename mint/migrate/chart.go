@@ -77,6 +77,15 @@ func (a *application) renders(of account) bool {
 	return ok
 }
 
+// dependsOnLegacy reports whether the deployed chart is known to use the legacy Secret instead of an account's Secret.
+func (a *application) dependsOnLegacy(of account) bool {
+	if a.revision == nil || of.key == "" || a.reads(of) {
+		return false
+	}
+	// Helm does not record subcharts, so one that takes the hash from the values may go unnoticed by reads.
+	return a.renders(of) || a.block.ValuesPath == "" && a.revision.refersTo(a.kept.Name)
+}
+
 // switched reports whether an application runs with a chart that reads account Secrets, and whether it soon may. An old
 // chart would replace a password that is removed, and lock its clients out.
 //
@@ -90,7 +99,7 @@ func (m *Migration) switched(a *application) (switched, soon bool) {
 	switch {
 	case !a.runs():
 		return false, a.state != suspended && (named || another || !a.failed)
-	case slices.ContainsFunc(a.accounts, func(of account) bool { return a.renders(of) && !a.reads(of) }):
+	case slices.ContainsFunc(a.accounts, a.dependsOnLegacy):
 	case len(a.accounts) > 0 && !slices.ContainsFunc(a.accounts, func(of account) bool { return a.renders(of) || !a.reads(of) }):
 		switched = true
 	default:

@@ -222,6 +222,14 @@ func TestAnOldChartIsRecognizedWhateverVersionIsNamed(t *testing.T) {
 	assert.Equal(t, canary, string(s.legacy().Data["web"]))
 }
 
+func TestFinishKeepsALegacySecretThatTheNewChartStillRefersTo(t *testing.T) {
+	s := newScenario(t, "referred", "Redis", object{"authEnabled": true, "passwordSecret": "redis-shop-auth"}, map[string]string{"password": canary})
+	s.migrate(0, "convert")
+	s.switchSource()
+	s.migrate(1, "finish")
+	assert.Equal(t, canary, string(s.legacy().Data["password"]))
+}
+
 func TestAPasswordThatTheNewChartRegeneratesIsNotConverted(t *testing.T) {
 	s := newScenario(t, "regenerated", "MariaDB", users("web"), nil)
 	s.migrate(0, "convert")

@@ -8,7 +8,7 @@ metadata:
 data:
   {{- range $name, $user := .Values.users | default (dict "default" dict) }}
   {{- if $.Values.needsPasswords }}{{ $_ := required "a password is required" $user.password }}{{ end }}
-  {{ $name }}: {{ $.Release.Name }}.{{ $name }}.account
+  {{ $name }}: {{ $.Values.passwordSecret | default (printf "%s.%s.account" $.Release.Name $name) }}
   {{- end }}
 {{- if has $kind (list "mariadb" "clickhouse") }}
 {{- $name := printf "%s-credentials" .Release.Name }}
