@@ -118,6 +118,10 @@ func (c *Controller) setReady(ctx context.Context, release *informers.Release, a
 	if set == nil {
 		return nil
 	}
+	if current := meta.FindStatusCondition(set.Status.Conditions, "Ready"); reason == reasonFailed && current != nil &&
+		current.Reason == reason && current.ObservedGeneration == set.Generation {
+		return nil // an error's text can differ each time, and each write would trigger a retry without backoff
+	}
 	ready := metav1.Condition{Type: "Ready", Status: metav1.ConditionFalse, ObservedGeneration: set.Generation, Reason: reason, Message: fmt.Sprintf("%.1024s", message)}
 	if reason == reasonReady {
 		ready.Status = metav1.ConditionTrue
