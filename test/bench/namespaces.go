@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/test/sandbox"
@@ -58,7 +60,16 @@ func (b *bencher) namespaces(ctx context.Context) (figures []figure, err error) 
 	return figures, nil
 }
 
+// addNamespaces uses the chart's Postgres definition, so that listing also watches each namespace's Clusters.
 func addNamespaces(ctx context.Context, s *sandbox.Sandbox, count int) error {
+	definition, err := os.ReadFile(filepath.Join(s.Root(), "deploy/definitions/postgres.yaml"))
+	if err != nil {
+		return err
+	}
+	clusters := schema.GroupVersionResource{Group: "postgresql.cnpg.io", Version: "v1", Resource: "clusters"}
+	if err := errors.Join(s.ApplyManifest(ctx, "", definition), s.LayEngine(ctx, "Cluster", clusters)); err != nil {
+		return err
+	}
 	admin := s.Kubernetes(sandbox.ClusterAdmin, 0)
 	enroller := enrolment.Enroller{Client: admin, Identities: enrolment.Usual}
 	return each(0, count, 16, func(n int) error {
