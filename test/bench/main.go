@@ -83,6 +83,7 @@ var scenarios = []scenario{
 	{"flood", "one tenant's flood of requests that come to nothing, beside another's mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},
 	{"availability", "rolling restarts of everything under mints, and the loss of the stream's leader", (*bencher).availability},
+	{"vault", "a PostgreSQL password rotation, compared with Vault", (*bencher).vault},
 	{"idle", "mintlog all with 1,000 accounts while nothing happens", (*bencher).idle},
 	{"mint", "a mint through kube-apiserver", (*bencher).mint},
 	{"attribution", "from a mint to the name in the view", (*bencher).attribution},
