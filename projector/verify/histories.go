@@ -6,23 +6,26 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"runtime"
 	"strings"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/klauspost/compress/zstd"
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mintlog/mintlog/store/event"
 )
 
 const (
-	shardCount = 256
-	blockBytes = 24 << 10 // of records that are compressed together
+	shardCount    = 256
+	maxOpenShards = 4
+	blockBytes    = 24 << 10 // of records that are compressed together
 )
 
 // histories groups the archive's events by account. Events arrive in time order, so all accounts are open until the end.
-// They are kept compressed, in shards, and only one shard is ever decoded. Nothing is written to disk, because Secrets
+// They are kept compressed, in shards, and decoded a few shards at a time. Nothing is written to disk, because Secrets
 // contain password hashes.
 type histories struct {
 	numbers map[accountName]int
@@ -100,24 +103,29 @@ func (h *histories) append(kind byte, number int, value []byte, err error) {
 	}
 }
 
-// each calls handle with every account, and frees it.
+// each calls handle concurrently with every account, and frees it.
 func (h *histories) each(ctx context.Context, handle func(*account)) error {
 	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return err
 	}
 	defer decoder.Close()
+	var group errgroup.Group
+	group.SetLimit(min(runtime.GOMAXPROCS(0), maxOpenShards))
 	for i := range h.shards {
-		accounts, err := h.shards[i].decode(decoder)
-		if err = cmp.Or(h.err, err, ctx.Err()); err != nil {
-			return fmt.Errorf("compare the histories: %w", err)
-		}
-		h.shards[i] = shard{}
-		for _, a := range accounts {
-			handle(a)
-		}
+		group.Go(func() error {
+			accounts, err := h.shards[i].decode(decoder)
+			if err = cmp.Or(h.err, err, ctx.Err()); err != nil {
+				return fmt.Errorf("compare the histories: %w", err)
+			}
+			h.shards[i] = shard{}
+			for _, a := range accounts {
+				handle(a)
+			}
+			return nil
+		})
 	}
-	return nil
+	return group.Wait()
 }
 
 func (s *shard) decode(decoder *zstd.Decoder) (accounts map[uint32]*account, err error) {

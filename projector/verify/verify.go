@@ -4,6 +4,7 @@ package verify
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -94,7 +95,15 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{})}
-	if err := h.each(ctx, func(a *account) { report.compare(a, &o) }); err != nil {
+	var merging sync.Mutex
+	if err := h.each(ctx, func(a *account) {
+		one := Report{Log: verdict}
+		one.compare(a, &o)
+		merging.Lock()
+		defer merging.Unlock()
+		report.Accounts += one.Accounts
+		report.Histories, report.Unverified = append(report.Histories, one.Histories...), append(report.Unverified, one.Unverified...)
+	}); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(report.Histories, func(a, b projector.Rewritten) int {

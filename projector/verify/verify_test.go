@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -124,13 +125,13 @@ func TestEventsReachTheirAccountAcrossCompressedBlocks(t *testing.T) {
 		h.addEvent(requests[i%accounts], false)
 	}
 	require.NotEmpty(t, h.shards[0].blocks)
-	matching := 0
+	var matching atomic.Int64
 	require.NoError(t, h.each(t.Context(), func(a *account) {
 		for _, e := range a.events {
 			if e.ObjectRef.Name == credentialOf(&a.secret) {
-				matching++
+				matching.Add(1)
 			}
 		}
 	}))
-	assert.Equal(t, accounts*each, matching)
+	assert.EqualValues(t, accounts*each, matching.Load())
 }
