@@ -32,6 +32,7 @@ func TestAMintIsAttributedOnTheSecret(t *testing.T) {
 	b.drained()
 	assert.Equal(t, 3.0, b.count("mintlog_projector_patches_total"))
 	assert.Equal(t, 2.0, b.count("mintlog_projector_lag_seconds"), "of those that were answered")
+	assert.Equal(t, 1.0, b.count("mintlog_projector_unanswered_lag_seconds"))
 	assert.Zero(t, b.failures())
 	assert.Empty(t, a.history().Findings)
 	assert.Equal(t, "app", string(a.secret().Data["username"]))

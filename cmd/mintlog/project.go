@@ -26,7 +26,8 @@ func (f *projectFlags) bind(flags *pflag.FlagSet) {
 
 // ownUsers are mintlog's parts as the audit log names them, unless the chart was told otherwise.
 func ownUsers(namespace string) []string {
-	return attribution.DefaultUsers(namespace)
+	account := attribution.NamespacePrefix(namespace)
+	return []string{account + "mint", account + "accounts", account + "projector"}
 }
 
 func (f *projectFlags) validate() error {

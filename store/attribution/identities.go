@@ -34,15 +34,6 @@ func Collectors() []string { return slices.Clone(collectors) }
 // NamespacePrefix returns the prefix of the usernames of a namespace's ServiceAccounts.
 func NamespacePrefix(namespace string) string { return serviceAccountPrefix + namespace + ":" }
 
-// DefaultUsers returns the usernames of the components in a default installation of either mode.
-func DefaultUsers(namespace string) []string {
-	var users []string
-	for _, name := range defaultServiceAccounts {
-		users = append(users, NamespacePrefix(namespace)+name)
-	}
-	return users
-}
-
 // Identities says which users are mintlog. The zero value means that they are not known.
 type Identities struct {
 	users  *[]string // a pointer keeps structs that embed Identities comparable

@@ -56,6 +56,7 @@ func (c *cluster) namedByAPI(t *testing.T, credential string) string {
 	if err != nil {
 		return err.Error()
 	}
+	assert.Equal(t, "scram-sha-256", view.Spec.NextFormat)
 	var names []string
 	for _, w := range view.Status.Writers {
 		names = append(names, printable.Actor(w.By, w.ImpersonatedBy))
