@@ -191,6 +191,9 @@ func withoutBodies(line []byte) []byte {
 func shape(err error) string {
 	if wrong, ok := errors.AsType[*jsonv2.SemanticError](err); ok && wrong.JSONPointer != "" {
 		field, _, _ := strings.Cut(string(wrong.JSONPointer[1:]), "/") // one that an event has
+		if strings.HasSuffix(field, "Timestamp") {
+			return field + " must be an RFC 3339 time"
+		}
 		return field + " has the wrong type"
 	}
 	return "invalid JSON"

@@ -71,7 +71,7 @@ func (s *search) addLog(coverage *logCoverage, r *logscan.Result) error {
 		}
 	}
 	if r.Err == nil && r.Relevant > 0 {
-		return fmt.Errorf("%s could hold Secret requests; run mintlog ingest check on the file", quantity(r.Relevant, "unreadable line"))
+		return fmt.Errorf("%s could hold Secret requests (%s); run mintlog ingest check on the file", quantity(r.Relevant, "unreadable line"), r.Cause)
 	}
 	return r.Err
 }

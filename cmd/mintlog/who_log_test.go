@@ -75,6 +75,7 @@ func TestWhoSaysWhatTheLogCannotShow(t *testing.T) {
 	require.NoError(t, f(get+"noise\n", "2 lines, 1 unreadable"))
 	require.NoError(t, f(secretLogLine(1, "velero/velero", "get"), "user velero/velero"))
 	require.ErrorContains(t, f(get+get[:len(get)-20], " ada "), "may be incomplete")
+	require.ErrorContains(t, f(strings.Replace(get, "04T08", "04 08", 1), "1 unreadable"), "must be an RFC 3339 time")
 	zipped := auditlog.Gzip(get)
 	require.ErrorContains(t, f(zipped[:len(zipped)-4], " ada "), "damaged gzip")
 }

@@ -116,11 +116,12 @@ var otherFiles = []struct{ pattern, description string }{
 	{`(?m)^\S+ AUDIT: id=`, "kube-apiserver's legacy audit format; set its --audit-log-format=json"},
 	{`(?m)^type=\w+ msg=audit\(`, "a Linux auditd log"},
 	{`[IWEF]\d{4} \d\d:\d\d:\d\d\.\d+ +\d+ \S+\.go:`, "a Kubernetes component's own log"},
+	{`^("?[@\w. \[\]]+"?[,;\t])+"?[@\w. \[\]]+"?\r?\n`, "CSV; export the log as JSON"},
+	{`(?i)audit_?ID\\*"`, "audit events inside other text or an unsupported envelope; extract them, one per line"},
 	{`"involvedObject"`, "Kubernetes Events, which are not audit events"},
 	{`^\s*<`, "HTML or XML"},
 	{`^\s*(\[\s*)?(\{|\])`, "JSON without audit events"},
 	{`(?m)^(apiVersion|kind): `, "YAML"},
-	{`^("?[@\w. \[\]]+"?[,;\t])+"?[@\w. \[\]]+"?\r?\n`, "CSV; export the log as JSON"},
 }
 
 // Describe says what input that starts with head looks like, without quoting it. It is slow, and meant for errors.

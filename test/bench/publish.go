@@ -51,7 +51,7 @@ func (b *bencher) publish(ctx context.Context) ([]figure, error) {
 	}
 	return []figure{
 		beside(fmt.Sprintf("%d events from a file into a stream that syncs each write, median of %d; beside the bare JetStream client", publishLines, publishRounds), rates[1]),
-		beside("the same; beside the bare JetStream client into streams with the retention and the consumers of mintlog's", rates[2]),
+		beside("the same; beside the bare JetStream client into streams with mintlog's retention and consumers", rates[2]),
 	}, nil
 }
 

@@ -46,8 +46,9 @@ type Options struct {
 // Counts describe what was read.
 type Counts struct {
 	Bytes, Lines, Events int64
-	Unreadable           int64 // lines or records
-	Relevant             int64 // the unreadable ones that could have held a selected event
+	Unreadable           int64  // lines or records
+	Relevant             int64  // the unreadable ones that could have held a selected event
+	Cause                string // of one of those
 	// First and Last are the earliest and latest event time. In a long plain log, times are sampled every 256 KiB.
 	First, Last time.Time
 }
@@ -59,6 +60,7 @@ func (c *Counts) Add(other Counts) {
 	c.Events += other.Events
 	c.Unreadable += other.Unreadable
 	c.Relevant += other.Relevant
+	c.Cause = cmp.Or(c.Cause, other.Cause)
 	c.cover(other.First)
 	c.cover(other.Last)
 }

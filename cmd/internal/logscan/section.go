@@ -2,6 +2,7 @@ package logscan
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 
@@ -105,6 +106,7 @@ func (c *section) event(e event.Event) {
 func (c *section) problem(p ingest.Problem) {
 	if c.Unreadable++; p.Relevant {
 		c.Relevant++
+		c.Cause = cmp.Or(c.Cause, p.Detail, p.Reason)
 	}
 	if c.scan.Problem == nil {
 		return
