@@ -55,9 +55,9 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, for %s", lasting)
 	return []figure{
 		{what: what, measured: perSecond(float64(sent.Load()) / lasting.Seconds()), beside: "-", ratio: "-", goal: "-"},
-		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d", len(minted.took)),
-			measured: ms(percentile(minted.took, 50)), beside: "-", ratio: "-", goal: "≤ 1 s"},
-		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: "-", ratio: "-", goal: "≤ 1 s"},
+		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; beside the mint request itself", len(minted.took)),
+			measured: ms(percentile(minted.took, 50)), beside: ms(percentile(minted.requests, 50)), ratio: "-", goal: "≤ 1 s"},
+		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: ms(percentile(minted.requests, 100)), ratio: "-", goal: "≤ 1 s"},
 		{what: fmt.Sprintf("the same, mints that are not attributed; beside those that were refused, of %d", minted.all),
 			measured: fmt.Sprint(minted.nameless), beside: fmt.Sprint(minted.refused), ratio: "-", goal: "0"},
 		{what: "the same, peak resident memory of mintlog all; beside the peak at half time", measured: mib(resident),
@@ -89,6 +89,7 @@ type besides struct {
 	mutex                  sync.Mutex
 	all, refused, nameless int
 	took                   []time.Duration // from the answer to the name in the view
+	requests               []time.Duration // of the mints, which show how saturated kube-apiserver is
 	failures               error
 }
 
@@ -110,12 +111,16 @@ func (b *bencher) mintBeside(ctx, flooding context.Context) *besides {
 		waiting.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, floodPatience)
 			defer cancel()
+			began := time.Now()
 			id, err := b.mintOnce(ctx, credential)
 			if err != nil {
 				m.note(&m.refused, 0, err)
 				return
 			}
 			answered := time.Now()
+			m.mutex.Lock()
+			m.requests = append(m.requests, answered.Sub(began))
+			m.mutex.Unlock()
 			if err := b.named(ctx, credential, id); err != nil {
 				m.note(&m.nameless, 0, err)
 				return
