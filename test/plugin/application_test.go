@@ -44,6 +44,7 @@ type application struct {
 	changed                   bool              // an account has changed since the engine's last step
 	engine                    map[string]string // applied hashes by username
 	pods                      map[string]login  // the login that each running pod started with
+	terminating               bool              // the old pods have been listed once
 	engineStuck, rolloutFails bool
 }
 
@@ -171,7 +172,11 @@ func (a *application) startPod() {
 	assert.NoError(a.t, err)
 }
 
+// stopOldPods takes two steps, so that a switch which lists the pods but does not wait locks one out.
 func (a *application) stopOldPods() {
+	if a.terminating = !a.terminating; a.terminating {
+		return
+	}
 	newest := fmt.Sprint(a.name, "-", a.deployment().Status.ObservedGeneration)
 	for name := range a.pods {
 		if name != newest {
