@@ -63,6 +63,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		name, person string
 		inPlace      map[string]func()
 	}{
+		{"README.md", sandbox.ClusterAdmin, map[string]func(){"go install": nil, "make demo": nil}},
 		{"docs/tenants.md", sandbox.Jane, map[string]func(){"kubectl credentials wait": nil}}, // there is no engine; test/engines waits for real ones
 		{"docs/plugin.md", sandbox.Jane, map[string]func(){
 			"kubectl credentials wait": nil, // as above
@@ -83,7 +84,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		{"docs/reviewers.md", sandbox.ClusterAdmin, nil},
 		{"docs/locked-out.md", sandbox.ClusterAdmin, map[string]func(){"kubectl credentials mint": nil}}, // as the page for tenants does
 		{"docs/examples.md", sandbox.ClusterAdmin, nil},
-		{"docs/verify.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil}}, // projector/verify rotates and revokes keys
+		{"docs/verify.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil, "kubectl get configmap": nil}}, // projector/verify checks exports, and rotates and revokes keys
 	} {
 		t.Run(page.name, func(t *testing.T) {
 			if page.person == sandbox.Jane {
