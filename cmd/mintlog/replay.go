@@ -78,7 +78,7 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 		return err
 	}
 	if !named {
-		if r.Alias, err = findAlias(ctx, archived, r.Query, progress); err != nil {
+		if err := suggestClusters(ctx, archived, r.Query, progress); err != nil {
 			return err
 		}
 	}
@@ -92,17 +92,14 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 	return err
 }
 
-// findAlias returns the archive under the name that another pipeline gives this cluster, or nil if there is none.
-func findAlias(ctx context.Context, archived *archive.Archive, q archive.Query, progress io.Writer) (*archive.Archive, error) {
+// suggestClusters lists the names that another pipeline may use for this cluster. They are never read automatically: the
+// rows may be forged or belong to another cluster, and the archiver would sign them.
+func suggestClusters(ctx context.Context, archived *archive.Archive, q archive.Query, progress io.Writer) error {
 	names, err := archived.Aliases(ctx, q.Start, q.End)
-	switch {
-	case err != nil || len(names) == 0:
-		return nil, err
-	case len(names) > 1:
-		return nil, fmt.Errorf("--cluster is required: VictoriaLogs has audit events of the clusters %q", names)
+	if len(names) > 0 {
+		fmt.Fprintf(progress, "VictoriaLogs also has audit events of the clusters %q. If one of them is this cluster, repeat the replay with --cluster.\n", names)
 	}
-	fmt.Fprintf(progress, "Also reading another pipeline's rows for cluster %q. Set --cluster to read one name only.\n", names[0])
-	return archived.WithCluster(names[0]), nil
+	return err
 }
 
 func printReplay(out io.Writer, q archive.Query, result replay.Result) {

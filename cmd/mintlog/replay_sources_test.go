@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,18 +36,23 @@ func TestReplaySelectsItsRows(t *testing.T) {
 		victorialogs.InsertAsCozystack(t, url, record)
 	}
 	ship("prod", 0)
-	expect("replayed 1 events")
-	expect("replayed 1 events", "--cluster=", "--of-namespace=tenant-acme", "--log-level=error")
-	expect("replayed 0 events", "--of-namespace=tenant-beta")
-	expect("replayed 0 events", "--cluster=root-cluster")
-	expect("replayed 0 events", "--victorialogs-tenant=1:2")
+	expect("replayed 0 events")
+	expect("replayed 1 events", "--cluster=prod", "--of-namespace=tenant-acme", "--log-level=error")
+	expect("replayed 0 events", "--cluster=prod", "--of-namespace=tenant-beta")
+	expect("replayed 0 events", "--cluster=prod", "--victorialogs-tenant=1:2")
 	ship("staging", 1)
-	assert.ErrorContains(t, run(t, command...), `--cluster is required: VictoriaLogs has audit events of the clusters ["prod" "staging"]`)
+	suggestion := func() string {
+		var text strings.Builder
+		require.NoError(t, suggestClusters(t.Context(), archive.New(url, archive.DefaultCluster, nil), archive.Query{Start: noon.Add(-time.Hour), End: noon.Add(time.Hour)}, &text))
+		return text.String()
+	}
+	assert.Contains(t, suggestion(), `["prod" "staging"]`)
 
 	public, private := generateSigningKey(t)
 	require.NoError(t, archive.New(url, archive.DefaultCluster, nil).Import(t.Context(), private, auditlog.Mints(noon, 0, 1)))
 	signed := victorialogs.Rows(t, url, "eventID:*")[0]
-	expect("replayed 2 events") // prod shares a request with mintlog's rows, staging does not
+	expect("replayed 1 events", "--cluster=")
+	assert.Contains(t, suggestion(), `["prod"]`) // prod shares a request with mintlog's rows, staging does not
 	victorialogs.InsertUnsignedCopy(t, url, signed, map[string]string{"user_username": "ivan"})
 	expect("skipped 1 unsigned rows", "--public-key="+public)
 

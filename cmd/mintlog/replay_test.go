@@ -277,7 +277,7 @@ func TestAReplayWaitsForAFullStreamThatIsReadAndSaysHowToContinueWhereNobodyRead
 
 func TestAReplayFillsNoStreamThatAnotherHasOpenAndMakesNoneWhereNobodySaid(t *testing.T) {
 	replay := []string{"replay", "--victorialogs=http://127.0.0.1:1"}
-	require.ErrorContains(t, run(t, replay...), "give --nats if it is elsewhere")
+	require.ErrorContains(t, run(t, replay...), "use --nats for an external one")
 	assert.NoDirExists(t, defaultState)
 
 	directory := t.TempDir()

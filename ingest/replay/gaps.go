@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,12 +56,11 @@ func (r *Replay) covers(ctx context.Context, g gap.Gap, all []gap.Gap) (covered 
 		return true, "only the projector had missed these events", nil
 	}
 	// mintlog's own rows came through the ingest that has the gap, so only another pipeline can cover it.
-	other := cmp.Or(r.Alias, r.Archive)
-	switch w, err := other.Witness(ctx, g.From, g.End(), r.Silence); {
+	switch w, err := r.Archive.Witness(ctx, g.From, g.End(), r.Silence); {
 	case err != nil:
 		return false, "", err
 	case w.Rows == 0:
-		return false, fmt.Sprintf("no other pipeline has events of cluster %q for that time", other.Cluster()), nil
+		return false, fmt.Sprintf("no other pipeline has events of cluster %q for that time", r.Archive.Cluster()), nil
 	case !w.Complete():
 		return false, fmt.Sprintf("other pipelines have nothing from %s until %s, which is longer than --silence %s", utc(w.SilentFrom), utc(w.SilentUntil), r.Silence), nil
 	default:

@@ -16,9 +16,7 @@ import (
 // A Replay fills the stream from the archive.
 type Replay struct {
 	Archive *archive.Archive
-	// Alias is the archive under the name that another pipeline gives this cluster. It is nil if the names are the same.
-	Alias  *archive.Archive
-	Stream *stream.Stream
+	Stream  *stream.Stream
 	// Embedded means that nothing consumes the stream during the replay.
 	Embedded bool
 	Query    archive.Query
@@ -45,44 +43,28 @@ func (r *Replay) Run(ctx context.Context) (result Result, err error) {
 	if err != nil {
 		return result, err
 	}
-	sources, unreadable := []*archive.Archive{r.Archive}, 0
-	if r.Alias != nil {
-		sources = append(sources, r.Alias)
+	r.Progress("querying VictoriaLogs")
+	done, err := r.Archive.ReplayInto(ctx, r.Query, r.publish, func(done archive.Replayed) {
+		r.Progress("%d events so far, back to %s", done.Published, utc(done.Reached))
+	})
+	result = Result{Published: done.Published, Refused: done.Refused, Contradicted: done.Contradicted}
+	if err != nil {
+		return result, fmt.Errorf("replay stopped after %d events: %w%s", done.Published, err, r.continuation(done))
 	}
-	for i, source := range sources {
-		r.Progress("querying VictoriaLogs")
-		done, err := source.ReplayInto(ctx, r.Query, r.publish, func(done archive.Replayed) {
-			r.Progress("%d events so far, back to %s", result.Published+done.Published, utc(done.Reached))
-		})
-		result.Published += done.Published
-		result.Refused += done.Refused
-		result.Contradicted += done.Contradicted
-		unreadable += done.Unreadable
-		if err != nil {
-			return result, fmt.Errorf("replay stopped after %d events: %w%s", result.Published, err, r.continuation(done, sources[i:]))
-		}
-	}
-	if unreadable > 0 {
-		return result, fmt.Errorf("replayed %d events, but %d matching rows are not valid audit events, so no gap was closed", result.Published, unreadable)
+	if done.Unreadable > 0 {
+		return result, fmt.Errorf("replayed %d events, but %d matching rows are not valid audit events, so no gap was closed", done.Published, done.Unreadable)
 	}
 	result.Gaps = gaps
 	return result, r.closeGaps(ctx, gaps)
 }
 
 // continuation says how to resume a replay, which runs from the newest event to the oldest.
-func (r *Replay) continuation(done archive.Replayed, remaining []*archive.Archive) string {
+func (r *Replay) continuation(done archive.Replayed) string {
 	if done.Reached.IsZero() {
 		return ""
 	}
-	text := fmt.Sprintf("; to continue, repeat it with --since %s --until %s",
+	return fmt.Sprintf("; to continue, repeat it with --since %s --until %s",
 		r.Query.Start.UTC().Format(time.RFC3339Nano), done.Reached.Add(time.Microsecond).Format(time.RFC3339Nano))
-	if r.Alias != nil {
-		text += fmt.Sprintf(" --cluster %q", remaining[0].Cluster())
-	}
-	if len(remaining) > 1 {
-		text += fmt.Sprintf(", and then for the whole range with --cluster %q", remaining[1].Cluster())
-	}
-	return text
 }
 
 // failedLimit is how long publishing is retried while the stream is unavailable.

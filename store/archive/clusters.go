@@ -12,13 +12,6 @@ import (
 // Cluster is the value of the cluster field on this archive's rows.
 func (a *Archive) Cluster() string { return a.cluster }
 
-// WithCluster returns the archive of another cluster in the same VictoriaLogs.
-func (a *Archive) WithCluster(name string) *Archive {
-	copied := *a
-	copied.cluster = name
-	return &copied
-}
-
 // aliasSample is how many of a cluster's own rows are looked up under other cluster names.
 const aliasSample = 50
 
