@@ -86,6 +86,7 @@ func (s *scenario) record()     { s.Heads, s.RecordedSince = s.Heads.Join(s.chai
 func (s *scenario) copyUnsigned(changes row) {
 	copied := maps.Clone(s.rows[3])
 	copied[fieldBatch], copied[fieldEventID] = "", ""
+	maps.DeleteFunc(copied, func(name, _ string) bool { return strings.HasPrefix(name, "class.") })
 	maps.Copy(copied, changes)
 	s.rows = append(s.rows, copied)
 }
@@ -158,6 +159,11 @@ func TestVerifyDetectsForgeries(t *testing.T) {
 		{"other user", "Contradicting", func(s *scenario) { s.copyUnsigned(row{fieldUser: "ivan"}) }},
 		{"other code", "Contradicting", func(s *scenario) { s.copyUnsigned(row{fieldCode: "403"}) }},
 		{"made a dry run", "Contradicting", func(s *scenario) { s.copyUnsigned(row{fieldMessage: "/mint?dryRun=All"}) }},
+		{"other person", "Contradicting", func(s *scenario) { s.copyUnsigned(row{"user_extra.username": `["ivan"]`}) }},
+		{"annotated as a dry run", "Contradicting", func(s *scenario) { s.copyUnsigned(row{"annotations." + event.DryRunAnnotation: "true"}) }},
+		{"other classification", "Inserted", func(s *scenario) { s.copyUnsigned(row{attribution.FieldKind: "Revoke"}) }},
+		{"unreadable for Go but not for the panel", "Unsigned", func(s *scenario) { s.copyUnsigned(row{fieldUser: "ivan", fieldStaged: ""}) }},
+		{"invented in Cozystack's group", "Unsigned", func(s *scenario) { s.copyUnsigned(row{fieldAuditID: "new", "objectRef.apiGroup": "core.cozystack.io"}) }},
 		{"disguised as 0.1.0", "Contradicting", func(s *scenario) { s.rows = append(s.rows, toRow("", &byIvan)) }},
 		{"disguised as a new key", "Contradicting Pending", func(s *scenario) { s.seal(otherKey, byIvan); s.Now = time.Now() }},
 		{"row's stream labels", "Altered", func(s *scenario) { s.rows[3]["_stream"] = `{log_source="audit_log"}` }},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/store/attribution"
@@ -12,6 +13,10 @@ import (
 
 // contradicts applies attribution.Contradicts, except to fields that a log shipper has dropped from the unsigned event.
 func contradicts(signed *event.Event, unsigned event.Event) bool {
+	person := attribution.ActorOf(&unsigned).Person
+	if signed.Identity() == unsigned.Identity() && (person != "" && person != attribution.ActorOf(signed).Person || unsigned.DryRun() && !signed.DryRun()) {
+		return true
+	}
 	if unsigned.Decision() == "" && unsigned.Stage == signed.Stage {
 		unsigned.Annotations = signed.Annotations
 	}
@@ -22,11 +27,12 @@ func contradicts(signed *event.Event, unsigned event.Event) bool {
 // copyIdentity is the same for an event and for a log shipper's copy of it, which may have renamed annotations and a
 // time of reception in whole seconds.
 func copyIdentity(e event.Event) string {
+	shown := attribution.ActorOf(&e).Person + "\x00" + e.Annotations[event.DryRunAnnotation] // not part of an event's identity
 	e.RequestReceivedTimestamp = e.RequestReceivedTimestamp.Truncate(time.Second)
 	if decision := e.Decision(); decision != e.Annotations[event.DecisionAnnotation] {
 		e.Annotations = map[string]string{event.DecisionAnnotation: decision}
 	}
-	return e.Identity()
+	return e.Identity() + shown
 }
 
 // A hashSet is a set of strings at 8 bytes each. It must be sorted before it is searched.
@@ -55,6 +61,9 @@ type unsignedRow struct {
 	seal      sealState    // 0 if the row names no batch
 
 	foreign, hasCluster, contradicted bool
+
+	classified bool // has fields that only the archiver writes
+	unreadable bool // is not a valid event, but a LogsQL query may still show it as a change
 }
 
 // checkUnsigned must run after all signed rows of the source have been seen.
@@ -91,8 +100,13 @@ func (c *rowChecker) addUnsigned(r row) error {
 		return err
 	}
 	u := &unsignedRow{at: at, namespace: r[fieldNamespace], seal: state, foreign: r[fieldEventID] == "", hasCluster: r[fieldCluster] != ""}
+	for name, value := range r {
+		u.classified = u.classified || strings.HasPrefix(name, "class.") && value != ""
+	}
+	e, err := fromRow(r)
+	u.unreadable = err != nil && (r[fieldResource] == event.Resource || r[fieldResource] == "secrets")
 	// Other pipelines also store the RequestReceived stage of Secret writes, which nothing reads.
-	if e, err := fromRow(r); err == nil && !(e.IsWrite() && e.Stage == event.RequestReceived) && !c.signedEvents.has(copyIdentity(e)) {
+	if err == nil && !(e.IsWrite() && e.Stage == event.RequestReceived) && !c.signedEvents.has(copyIdentity(e)) {
 		u.event = &e
 		if key := requestKey(&e); (attribution.Relevant(&e) || e.IsKMS()) && c.signedRequests.has(key) {
 			c.suspects[key] = append(c.suspects[key], u)
@@ -121,7 +135,7 @@ func (c *rowChecker) confrontSuspects(r row) error {
 func (c *rowChecker) judge(u *unsignedRow) {
 	signing := !c.verdict.Since.IsZero() && !u.at.Before(c.verdict.Since)
 	// Release 0.1.0 wrote an event ID but no cluster, and may have run again after a rollback.
-	imitation := u.seal == 0 && signing && !u.foreign && u.hasCluster
+	imitation := u.seal == 0 && (u.classified || signing && !u.foreign && u.hasCluster)
 	switch {
 	case u.contradicted:
 		c.report(Contradicting, u.namespace, u.at, 1)
@@ -133,7 +147,7 @@ func (c *rowChecker) judge(u *unsignedRow) {
 	case u.seal == sealMissing, imitation:
 		c.report(Inserted, u.namespace, u.at, 1)
 		return
-	case u.seal == 0 && u.event != nil && isChange(u.event):
+	case u.seal == 0 && (u.unreadable || u.event != nil && isChange(u.event)):
 		c.doubt(doubtUnsigned, u.at, 1)
 	}
 	c.verdict.Unsigned++
@@ -149,7 +163,7 @@ func (c *rowChecker) judge(u *unsignedRow) {
 
 // isChange reports whether an event may have changed one of mintlog's accounts.
 func isChange(e *event.Event) bool {
-	_, isRequest := e.Operation()
+	_, isRequest := attribution.Request(e)
 	return (isRequest || e.IsWrite()) && e.Stage != event.RequestReceived && e.Eligible()
 }
 
