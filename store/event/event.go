@@ -229,8 +229,11 @@ const internalError = "InternalError"
 
 const dryRun = "dryRun"
 
-// DryRun reports whether the request was a dry run, according to its URI or to the admission policy.
-func (e *Event) DryRun() bool { return e.Annotations[DryRunAnnotation] != "" || e.DryRunInURI() }
+// DryRun reports whether the request was a dry run, according to its URI or to the admission policy. The URI of a
+// deletion proves nothing: kube-apiserver ignores its query options if the request has a body.
+func (e *Event) DryRun() bool {
+	return e.Annotations[DryRunAnnotation] != "" || !strings.HasPrefix(e.Verb, "delete") && e.DryRunInURI()
+}
 
 // DryRunInURI reports whether the URI asks for a dry run. A query that does not parse keeps the parts that do.
 func (e *Event) DryRunInURI() bool {

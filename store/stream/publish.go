@@ -197,7 +197,7 @@ func encodeEvent(k kind, e *event.Event) ([]byte, error) {
 	}
 	short := *e
 	short.RequestURI, short.UserAgent = "", ""
-	if e.DryRun() {
+	if e.DryRunInURI() {
 		short.RequestURI = "?dryRun=All"
 	}
 	return json.Marshal(&short)

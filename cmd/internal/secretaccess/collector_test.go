@@ -67,7 +67,7 @@ func TestUnusualRequestsAreClassified(t *testing.T) {
 	}
 	f(db, request(0, "u", "get", "db", "?dryRun=All"), "Read get Done u 1")
 	f(db, request(0, "u", "deletecollection", "", "?labelSelector=a"), "PossibleWrite deletecollection Done u 1")
-	f(db, request(0, "u", "deletecollection", "", "?dryRun=All"), "PossibleRead deletecollection DryRun u 1")
+	f(db, request(0, "u", "deletecollection", "", "?dryRun=All"), "Write deletecollection Done u 1") // the query is ignored if there is a body
 	f(db, request(0, "u", "create", "db", "?dryRun=All"))
 	f(db, request(0, "u", "create", "", ""))
 	f(Query{Name: "db-x7k2p"}, request(0, "u", "create", "", ""), "PossibleWrite create Done u 1")

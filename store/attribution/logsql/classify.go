@@ -72,7 +72,7 @@ func withOutcome() pipeline {
 	return pipeline{
 		fill(field, attribution.Refused, "!(stage:=RequestReceived or "+allowed+" or "+success+")"),
 		fill(field, attribution.Refused, `stage:=ResponseComplete (responseStatus.code:="4"* or objectRef.resource:=secrets -verb:=deletecollection responseStatus.reason:=InternalError)`),
-		fill(field, attribution.DryRun, annotation(event.DryRunAnnotation)+`:* or _msg:~"`+dryRunURI+`"`),
+		fill(field, attribution.DryRun, annotation(event.DryRunAnnotation)+`:* or -verb:in(delete,deletecollection) _msg:~"`+dryRunURI+`"`),
 		fill(field, attribution.Succeeded, success),
 		fill(field, attribution.Received, "stage:=RequestReceived"),
 		fill(field, attribution.Indeterminate, ""),
