@@ -24,7 +24,9 @@ the token of the logged-in user.`,
 	}, func(_ context.Context, p runtime) ([]part, error) {
 		return []part{p.serve("the web UI", "--address", address, page.Files(path))}, nil
 	})
-	isPath := func(given string) error { return unless(below.MatchString(given), "must be a path such as /credentials") }
+	isPath := func(given string) error {
+		return unless(below.MatchString(given), "must be a path such as /credentials")
+	}
 	c.Flags().Var(text{&address, isAddress}, "address", "HTTP listen address; the dashboard's host terminates TLS")
 	c.Flags().Var(text{&path, isPath}, "path", "path of the web UI on the dashboard's host")
 	return c

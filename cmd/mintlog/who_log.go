@@ -54,7 +54,7 @@ func (s *search) readLogs(ctx context.Context, found func(event.Event)) (*logCov
 
 // addLog adds one file to the coverage, and returns why it may hide requests.
 func (s *search) addLog(coverage *logCoverage, r *logscan.Result) error {
-	if err := r.NotAnAuditLog(); err != nil && r.InDirectory {
+	if err := r.NotAnAuditLog(); err != nil && r.InDirectory && r.Relevant == 0 {
 		s.warn("Skipped %s: %s.", printable.Name(r.Path), err)
 		return nil
 	} else if err != nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,10 @@ func TestWhoReadsFilesGlobsDirectoriesAndStandardInput(t *testing.T) {
 	require.ErrorContains(t, run(t, "who", "secret/db", "--log", directory+"/*.gz"), "no such file")
 	require.ErrorContains(t, run(t, "who", "secret/db", "--log", "-"), "no audit events")
 	require.ErrorContains(t, run(t, "who", "secret/db", "--log", directory, "--operation=look"), "must be read, write or one of")
+
+	wrapped := `{"line":` + strconv.Quote(secretLogLine(4, "di", "patch")) + "}\n"
+	require.NoError(t, os.WriteFile(filepath.Join(directory, "unknown-format.log"), []byte(wrapped), 0o600))
+	require.ErrorContains(t, run(t, "who", "secret/db", "--log", directory), "may be incomplete")
 }
 
 func TestFiltersAndOutputFormatsApplyToASecret(t *testing.T) {

@@ -93,6 +93,9 @@ func (s *search) wantsChange(c *attribution.Change) bool {
 
 // show prints a change, or adds it to the table.
 func (s *search) show(c *attribution.Change) error {
+	if len(s.logs) > 0 && c.Effect == attribution.EffectFailed {
+		s.warn(`"failed" means that these files have no matching Secret write by mintlog. Include the logs of every kube-apiserver, and check --own-user.`)
+	}
 	if c.Contradicted {
 		s.warn("Ignored unsigned rows that contradict signed ones. The archive may have been tampered with; run mintlog verify%s", s.kubernetes.arguments())
 	}
