@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/mintlog/mintlog/mint/definition"
+	"github.com/mintlog/mintlog/mint/migrate"
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/test/postgres"
 	"github.com/mintlog/mintlog/test/sandbox"
@@ -239,6 +240,31 @@ func TestAPasswordThatTheNewChartRegeneratesIsNotConverted(t *testing.T) {
 	s.setValues("2.0.0", object{"generate": "web"})
 	assert.Contains(t, s.migrate(1, "convert"), "the new chart still generates a password")
 	assert.Equal(t, before, s.stored("web"))
+}
+
+func TestARegeneratedPasswordIsNotConvertedAfterAPartialFinish(t *testing.T) {
+	s := newScenario(t, "partial", "MariaDB", users("web"), nil)
+	s.migrate(0, "convert")
+	before := s.stored("web")
+	s.switchSource()
+	s.setLegacy("stray", "unclaimed")
+	s.migrate(1, "finish")
+	s.setValues("2.0.0", object{"generate": "web"})
+	assert.Contains(t, s.migrate(1, "convert"), "the new chart still writes a different password")
+	assert.Equal(t, before, s.stored("web"))
+}
+
+func TestARoleBindingOfAnyNameEnrollsForMigration(t *testing.T) {
+	require.NoError(t, cluster.AddNamespace(t.Context(), "own-binding"))
+	_, err := cluster.Apply(t.Context(), "own-binding", object{
+		"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": object{"name": "my-mint"},
+		"roleRef":  object{"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "mintlog-mint"},
+		"subjects": []any{object{"kind": "ServiceAccount", "namespace": "mintlog", "name": "mint"}},
+	})
+	require.NoError(t, err)
+	enrolled, err := migrate.Enrolled(t.Context(), admin(), nil)
+	require.NoError(t, err)
+	assert.Contains(t, enrolled, "own-binding")
 }
 
 // saltingWebhook never returns the same stored form twice.

@@ -78,14 +78,18 @@ func (n Note) String() string {
 
 // Enrolled are the namespaces that mintlog is let into, or those that are named of them.
 func Enrolled(ctx context.Context, client kubernetes.Interface, named []string) ([]string, error) {
-	bindings, err := client.RbacV1().RoleBindings(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + enrolment.MintRole})
+	bindings, err := client.RbacV1().RoleBindings(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("list the RoleBindings %s: %w", enrolment.MintRole, err)
+		return nil, fmt.Errorf("list RoleBindings: %w", err)
 	}
 	var enrolled []string
 	for _, b := range bindings.Items {
-		enrolled = append(enrolled, b.Namespace)
+		if b.RoleRef.Kind == "ClusterRole" && b.RoleRef.Name == enrolment.MintRole {
+			enrolled = append(enrolled, b.Namespace)
+		}
 	}
+	slices.Sort(enrolled)
+	enrolled = slices.Compact(enrolled)
 	for _, name := range named {
 		if !slices.Contains(enrolled, name) {
 			return nil, fmt.Errorf("the namespace %s is not enrolled: run mintlog enroll %s", name, name)

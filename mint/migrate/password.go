@@ -62,6 +62,9 @@ func (m *Migration) verify(ctx context.Context, a *application, of account) erro
 		case same:
 		case a.kept.Annotations[finishedAnnotation] != "" && a.reads(of):
 			return fmt.Errorf("the new chart still generates a password in the Secret %s: remove that from the chart, then delete the key %s", a.kept.Name, of.key)
+		case a.reads(of) && a.renders(of):
+			return fmt.Errorf("the new chart still writes a different password to the key %s of the Secret %s: remove that from the chart; "+
+				"then run mintlog migrate convert if clients use that password, or delete the key if they do not", of.key, a.kept.Name)
 		case untouched(of.secret):
 			return errChanged
 		default:
@@ -95,12 +98,18 @@ func (m *Migration) unchangedSince(ctx context.Context, a *application, of accou
 	if of.key == "" {
 		return nil
 	}
+	rendered := false // by a revision after the mint or revoke
 	for number := a.storage.revision; ; number-- {
 		r, err := m.readRevision(ctx, a.storage, number)
+		if r == nil && err == nil && rendered {
+			return errors.New("its legacy password may be newer than the last mint or revoke, and Helm's history is too short to tell: mint a new password for its clients")
+		}
 		if r == nil {
 			return err
 		}
 		if r.Info.LastDeployed.After(replaced) {
+			_, found := r.secrets[a.kept.Name][of.key]
+			rendered = rendered || found
 			continue
 		}
 		if then, ok := r.secrets[a.kept.Name][of.key]; ok && then != string(a.kept.Data[of.key]) {
