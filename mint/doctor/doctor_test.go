@@ -122,7 +122,7 @@ func TestTheFrontProxyMustKeepOthersOut(t *testing.T) {
 	names := `["front-proxy-client"]`
 	f(OK, map[string]string{"requestheader-client-ca-file": proxy, "requestheader-allowed-names": names, "client-ca-file": clients}, "front-proxy-client")
 	f(Fail, nil, "does not call other API servers as a front proxy", "--requestheader-client-ca-file")
-	f(Fail, map[string]string{"requestheader-client-ca-file": proxy, "requestheader-allowed-names": names, "client-ca-file": proxy}, "alike", "--client-ca-file")
+	f(Fail, map[string]string{"requestheader-client-ca-file": proxy, "requestheader-allowed-names": names, "client-ca-file": proxy}, "signs both", "--client-ca-file")
 }
 
 func TestAPolicyMustBeThereBoundCompiledAndInForce(t *testing.T) {
