@@ -344,7 +344,7 @@ func (m *minter) check(r request, secret *corev1.Secret, book ledger.Ledger) err
 		uid, version = string(secret.UID), secret.ResourceVersion
 	}
 	unmet := func(field, want, got string) error {
-		return conflict(r.credential, fmt.Sprintf("precondition %s is %s, the account has %q: somebody changed it meanwhile; nothing was written", field, want, got))
+		return conflict(r.credential, fmt.Sprintf("precondition %s is %s, the account has %q: it was changed concurrently; nothing was written", field, want, got))
 	}
 	newest, p := book.Newest(), r.preconditions
 	switch {

@@ -174,9 +174,9 @@ func (e Entry) check(newest bool) error {
 	case e.At.IsZero():
 		return errors.New("at is missing")
 	case e.Operation.ByPlatform() != (e.AuditID == ""), e.Operation.ByPlatform() != (e.Caller == ""):
-		return errors.New("auditID and caller stand on requested operations, and on no others")
+		return errors.New("auditID and caller must be set on requested operations, and only on those")
 	case newest != (e.Stored != ""):
-		return errors.New("stored stands on the newest entry, and on no other")
+		return errors.New("stored must be set on the newest entry, and only on that")
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (s *Stream) Reception(ctx context.Context, namespace, credential string, op
 func (s *Stream) Receptions(ctx context.Context, like event.Event) ([]event.Event, error) {
 	is, err := s.js.Stream(ctx, streamNames[intents])
 	if err != nil {
-		return nil, fmt.Errorf("look at the stream %s: %w", streamNames[intents], err)
+		return nil, fmt.Errorf("inspect the stream %s: %w", streamNames[intents], err)
 	}
 	like.Stage = event.RequestReceived
 	of := jetstream.WithGetMsgSubject(subject(&like))

@@ -100,7 +100,7 @@ func (b *bencher) applications(ctx context.Context) (_ []figure, err error) {
 	for _, p := range bare {
 		rate, bareRate := float64(h.count*objectsOfEach)/h.took.Seconds(), float64(2*quarter*objectsOfEach)/p.took.Seconds()
 		figures = append(figures, figure{
-			fmt.Sprintf("%d applications of %d accounts in %d namespaces: objects written, from the role's start to the last; beside bare client-go %s", h.count, accountsOfEach, inNamespaces, p.as),
+			fmt.Sprintf("%d applications of %d accounts in %d namespaces: the accounts controller's write rate; baseline: bare client-go %s", h.count, accountsOfEach, inNamespaces, p.as),
 			perSecond(rate), perSecond(bareRate), ratio(rate, bareRate), "≥ 0.80",
 		})
 	}
@@ -119,7 +119,7 @@ func (h *herd) lay(ctx context.Context) error {
 	if err := errors.Join(h.AwaitFirstSight(ctx, "Postgres"), role.stop()); err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "laying %d applications\n", h.count)
+	fmt.Fprintf(os.Stderr, "creating %d applications\n", h.count)
 	if err := each(0, inNamespaces, 8, func(n int) error {
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespaceOf(n)}}
 		if _, err := h.admin.CoreV1().Namespaces().Create(ctx, namespace, metav1.CreateOptions{}); err != nil {
@@ -180,9 +180,9 @@ func (h *herd) measureRole(ctx context.Context) ([]figure, error) {
 	}
 	caches := liveHeap()
 	return []figure{
-		{fmt.Sprintf("%d applications in step: the role's writes and lists in %s", h.count, steadyFor), fmt.Sprint(asked), "-", "-", "0"},
+		{fmt.Sprintf("%d applications in sync: the controller's writes and lists in %s", h.count, steadyFor), fmt.Sprint(asked), "-", "-", "0"},
 		{"the same: live heap above that of the caches alone", fmt.Sprintf("%.2f KiB an account", (whole-caches)/1024/float64(h.count*accountsOfEach)), "-", "-", "≤ 3 KiB"},
-		{fmt.Sprintf("an account added to one of them, until its Secret is there, p50 and most of %d", len(added)), ms(percentile(added, 50)) + ", " + ms(percentile(added, 100)), "-", "-", "≤ 200 ms"},
+		{fmt.Sprintf("an account added to one of them, until its Secret exists, p50 and maximum of %d", len(added)), ms(percentile(added, 50)) + ", " + ms(percentile(added, 100)), "-", "-", "≤ 200 ms"},
 	}, alone.stop()
 }
 

@@ -45,7 +45,7 @@ func (b *bencher) availability(ctx context.Context) (figures []figure, err error
 		fmt.Fprintln(os.Stderr, failure)
 	}
 	figures = append(figures, figure{
-		what: fmt.Sprintf("mints that failed while each of %d processes was restarted, of %d in %s; beside those that a client repeated on 503 or 429",
+		what: fmt.Sprintf("mints that failed while each of %d processes was restarted, of %d in %s; baseline: those that a client repeated on 503 or 429",
 			len(rolling.Restarts), rolling.Mints, rolling.Took.Round(time.Second)),
 		measured: fmt.Sprint(rolling.Failed), beside: fmt.Sprint(rolling.Repeats), ratio: "-", goal: "0",
 	})
@@ -124,6 +124,6 @@ func (b *bencher) idle(ctx context.Context) (figures []figure, err error) {
 	what := fmt.Sprintf("mintlog all with %d accounts, idle for %s", accounts, idleTime)
 	return []figure{
 		{what + ": resident memory", mib(resident), "-", "-", "≤ 150 MiB"},
-		{what + ": of one core", fmt.Sprintf("%.2f %%", 100*(after-before).Seconds()/idleTime.Seconds()), "-", "-", "≤ 2 %"},
+		{what + ": share of one core", fmt.Sprintf("%.2f %%", 100*(after-before).Seconds()/idleTime.Seconds()), "-", "-", "≤ 2 %"},
 	}, errors.Join(failed, err)
 }

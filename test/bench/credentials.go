@@ -115,7 +115,7 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 	beside := percentile(token, 50) + percentile(update, 50)
 	row := func(where string, took []time.Duration, goal string) figure {
 		return figure{
-			what:     fmt.Sprintf("mint of a SCRAM account through kube-apiserver, %s, p50 of %d; beside TokenRequest plus Secret update", where, mintRounds),
+			what:     fmt.Sprintf("mint of a SCRAM account through kube-apiserver, %s, p50 of %d; baseline: TokenRequest plus Secret update", where, mintRounds),
 			measured: ms(percentile(took, 50)), beside: fmt.Sprintf("%s + %s", ms(percentile(token, 50)), ms(percentile(update, 50))),
 			ratio: ratio(percentile(took, 50), beside), goal: goal,
 		}
@@ -156,7 +156,7 @@ func (b *bencher) attribution(ctx context.Context) ([]figure, error) {
 	if failures != nil {
 		return nil, failures
 	}
-	what := fmt.Sprintf("from the mint's answer to the name in the view, %d mints at %d/s", attributions, mintsASecond)
+	what := fmt.Sprintf("from a mint's response to its attribution, %d mints at %d/s", attributions, mintsASecond)
 	return []figure{
 		{what: what + ", p50", measured: ms(percentile(took, 50)), beside: "-", ratio: "-", goal: "≤ 100 ms"},
 		{what: what + ", p99", measured: ms(percentile(took, 99)), beside: "-", ratio: "-", goal: "≤ 500 ms"},
@@ -201,7 +201,7 @@ func (b *bencher) list(ctx context.Context) ([]figure, error) {
 		}
 	}
 	return []figure{{
-		what:     fmt.Sprintf("list of %d credentials, p50 of %d; beside get --raw of the same Secrets", accounts, listRounds),
+		what:     fmt.Sprintf("list of %d credentials, p50 of %d; baseline: get --raw of the same Secrets", accounts, listRounds),
 		measured: ms(percentile(credentials, 50)), beside: ms(percentile(raw, 50)),
 		ratio: ratio(percentile(credentials, 50), percentile(raw, 50)), goal: "≤ 1.00",
 	}}, nil
@@ -240,7 +240,7 @@ func (b *bencher) plugin(ctx context.Context) ([]figure, error) {
 		}
 	}
 	return []figure{{
-		what:     fmt.Sprintf("kubectl credentials list of %d, p50 of %d; beside kubectl get", pluginApps*pluginUsers, pluginRounds),
+		what:     fmt.Sprintf("kubectl credentials list of %d, p50 of %d; baseline: kubectl get", pluginApps*pluginUsers, pluginRounds),
 		measured: ms(percentile(took[0], 50)), beside: ms(percentile(took[1], 50)),
 		ratio: ratio(percentile(took[0], 50), percentile(took[1], 50)), goal: "≤ 2.00",
 	}}, nil

@@ -55,12 +55,12 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, for %s", lasting)
 	return []figure{
 		{what: what, measured: perSecond(float64(sent.Load()) / lasting.Seconds()), beside: "-", ratio: "-", goal: "-"},
-		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; beside the mint request itself", len(minted.took)),
+		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; baseline: the mint request itself", len(minted.took)),
 			measured: ms(percentile(minted.took, 50)), beside: ms(percentile(minted.requests, 50)), ratio: "-", goal: "≤ 1 s"},
 		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: ms(percentile(minted.requests, 100)), ratio: "-", goal: "≤ 1 s"},
-		{what: fmt.Sprintf("the same, mints that are not attributed; beside those that were refused, of %d", minted.all),
+		{what: fmt.Sprintf("the same, mints that are not attributed; baseline: those that were refused, of %d", minted.all),
 			measured: fmt.Sprint(minted.nameless), beside: fmt.Sprint(minted.refused), ratio: "-", goal: "0"},
-		{what: "the same, peak resident memory of mintlog all; beside the peak at half time", measured: mib(resident),
+		{what: "the same, peak resident memory of mintlog all; baseline: the peak at half time", measured: mib(resident),
 			beside: mib(float64(halfway.Load())), ratio: ratio(resident, float64(halfway.Load())), goal: "< 1 GiB"},
 	}, nil
 }

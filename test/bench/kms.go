@@ -77,7 +77,7 @@ func (b *bencher) kms(ctx context.Context) (_ []figure, err error) {
 	}
 	after, failed := cpuOf(operator.PID())
 	own, err := memory(operator.PID(), "RssAnon")
-	what := fmt.Sprintf("%d KMSSecrets in step, every %s: ", kmsSecrets, kmsInterval)
+	what := fmt.Sprintf("%d KMSSecrets in sync, every %s: ", kmsSecrets, kmsInterval)
 	return []figure{
 		{what + "processor", fmt.Sprintf("%.1f %% of a core", 100*(after-before).Seconds()/(kmsRounds*kmsInterval).Seconds()), "-", "-", "≤ 5 %"},
 		{what + "memory", mib(own), "-", "-", "≤ 64 MiB"},

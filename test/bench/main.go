@@ -1,7 +1,7 @@
 // Command bench measures mintlog on real servers, each figure side by side with what it is compared to, in one run, and
 // prints one table. These are ratios and medians of a noisy machine: it judges nothing.
 //
-//	go run ./test/bench                    everything, in about a quarter of an hour
+//	go run ./test/bench                    everything, in about half an hour
 //	go run ./test/bench -run scan,webhook  these alone
 //	go run ./test/bench -list              what there is
 package main
@@ -27,7 +27,7 @@ func main() {
 	var o options
 	flag.IntVar(&o.applications, "applications", 10_000, "how many applications the scenario of that name has; the goals are for 10,000")
 	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has; the goals are for a million")
-	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
+	flag.DurationVar(&o.flood, "flood", time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "bench: unexpected argument %q: select scenarios with -run\n", flag.Arg(0))
@@ -70,17 +70,17 @@ func (s scenario) run(b *bencher, ctx context.Context) (figures []figure, err er
 
 // scenarios are in the order in which they run. Those behind idle share one sandbox.
 var scenarios = []scenario{
-	{"scan", "an audit log in which one line in 10,000 is ours, read from a file", (*bencher).scan},
-	{"decode", "an audit log in which every line is ours", (*bencher).decode},
+	{"scan", "an audit log in which one line in 10,000 is relevant, read from a file", (*bencher).scan},
+	{"decode", "an audit log in which every line is relevant", (*bencher).decode},
 	{"wholog", "who accessed a Secret, from 1 GiB of audit log", (*bencher).whoLog},
 	{"publish", "the same, published durably", (*bencher).publish},
 	{"webhook", "kube-apiserver's audit webhook at its full rate, for a minute", (*bencher).webhook},
 	{"applications", "10,000 applications of three accounts each, in 500 namespaces", (*bencher).applications},
 	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
-	{"who", "who rotated what, asked of a million events", (*bencher).who},
+	{"who", "mintlog who on a million events", (*bencher).who},
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
-	{"kms", "1,000 KMSSecrets in step with a KMS", (*bencher).kms},
-	{"flood", "one tenant's flood of requests that come to nothing, beside another's mints", (*bencher).flood},
+	{"kms", "1,000 KMSSecrets in sync with a KMS", (*bencher).kms},
+	{"flood", "one tenant's flood of requests that time out, while another tenant mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},
 	{"availability", "rolling restarts of everything under mints, and the loss of the stream's leader", (*bencher).availability},
 	{"vault", "a PostgreSQL password rotation, compared with Vault", (*bencher).vault},
@@ -138,14 +138,14 @@ func run(ctx context.Context, only string, o options) (err error) {
 
 func print(figures []figure, before string) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(w, "FIGURE\tMEASURED\tBESIDE\tRATIO\tGOAL")
+	fmt.Fprintln(w, "FIGURE\tMEASURED\tBASELINE\tRATIO\tGOAL")
 	for _, f := range figures {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", f.what, f.measured, f.beside, f.ratio, f.goal)
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Printf("\n%d CPUs, %s; load average %s before, %s behind\n", runtime.NumCPU(), runtime.Version(), before, load())
+	_, err := fmt.Printf("\n%d CPUs, %s; load average %s before, %s after\n", runtime.NumCPU(), runtime.Version(), before, load())
 	return err
 }
 

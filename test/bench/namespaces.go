@@ -53,7 +53,7 @@ func (b *bencher) namespaces(ctx context.Context) (figures []figure, err error) 
 			return nil, err
 		}
 		figures = append(figures, figure{
-			what:     fmt.Sprintf("mintlog %s, peak memory with %d enrolled namespaces of one application each; beside 3 empty ones", p.Name(), count),
+			what:     fmt.Sprintf("mintlog %s, peak memory with %d enrolled namespaces of one application each; baseline: 3 empty ones", p.Name(), count),
 			measured: mib(peak), beside: mib(empty[i]), ratio: ratio(peak, empty[i]), goal: "≤ 400 MiB",
 		})
 	}

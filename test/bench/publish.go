@@ -50,8 +50,8 @@ func (b *bencher) publish(ctx context.Context) ([]figure, error) {
 		return figure{what, perSecond(median(rates[0])), perSecond(median(bare)), ratio(median(rates[0]), median(bare)), "≥ 0.80"}
 	}
 	return []figure{
-		beside(fmt.Sprintf("%d events from a file into a stream that syncs each write, median of %d; beside the bare JetStream client", publishLines, publishRounds), rates[1]),
-		beside("the same; beside the bare JetStream client into streams with mintlog's retention and consumers", rates[2]),
+		beside(fmt.Sprintf("%d events from a file into a stream that syncs each write, median of %d; baseline: the bare JetStream client", publishLines, publishRounds), rates[1]),
+		beside("the same; baseline: the bare JetStream client into streams with mintlog's retention and consumers", rates[2]),
 	}, nil
 }
 

@@ -122,12 +122,12 @@ func (b *bencher) scan(ctx context.Context) ([]figure, error) {
 	}
 	what := fmt.Sprintf("scan of %d events, %.0f MB, %d of them relevant", scanLines, float64(size)/1e6, scanLines/scanEvery)
 	figures := []figure{
-		{fmt.Sprintf("%s, median of %d; beside LC_ALL=C grep -F", what, scanRounds), speed(median(ours)), speed(median(grep)), ratio(median(grep), median(ours)), "≥ 1.0"},
+		{fmt.Sprintf("%s, median of %d; baseline: LC_ALL=C grep -F", what, scanRounds), speed(median(ours)), speed(median(grep)), ratio(median(grep), median(ours)), "≥ 1.0"},
 		{"peak Go heap during the scan", mib(median(heap)), "-", "-", "≤ 32 MiB"},
-		{"objects allocated during the scan; beside a quarter of the log with as many relevant events", fmt.Sprintf("%.0f", median(allocations)), fmt.Sprintf("%.0f", median(inDense)),
+		{"objects allocated during the scan; baseline: a quarter of the log with as many relevant events", fmt.Sprintf("%.0f", median(allocations)), fmt.Sprintf("%.0f", median(inDense)),
 			ratio(median(allocations), median(inDense)), "constant"},
 	}
-	const fluentBit = "the same scan; beside Fluent Bit's tail, JSON parser and grep filter, once"
+	const fluentBit = "the same scan; baseline: Fluent Bit's tail, JSON parser and grep filter, once"
 	path, err := exec.LookPath("fluent-bit")
 	if err != nil {
 		return append(figures, figure{fluentBit, speed(median(ours)), "not installed", "-", "≥ 8"}), nil
@@ -177,7 +177,7 @@ func (b *bencher) decode(ctx context.Context) ([]figure, error) {
 	}
 	rate := func(took time.Duration) string { return perSecond(decodeLines / took.Seconds()) }
 	return []figure{{
-		fmt.Sprintf("%d events, all relevant: read, decoded and identified, by CPU time, median of %d; beside encoding/json into the same struct", decodeLines, scanRounds),
+		fmt.Sprintf("%d events, all relevant: read, decoded and identified, by CPU time, median of %d; baseline: encoding/json into the same struct", decodeLines, scanRounds),
 		rate(median(ours)), rate(median(plain)), ratio(median(plain), median(ours)), "≥ 1.5",
 	}}, nil
 }

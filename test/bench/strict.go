@@ -44,7 +44,7 @@ func (b *bencher) strict(ctx context.Context) (figures []figure, err error) {
 			took[i] = append(took[i], round...)
 		}
 	}
-	what := fmt.Sprintf("mint that waits for the audit log (--attribution=strict), %d on %d accounts in turn; beside one that does not", len(took[0]), strictAccounts)
+	what := fmt.Sprintf("mint that waits for the audit log (--attribution=strict), %d on %d accounts in turn; baseline: one that does not", len(took[0]), strictAccounts)
 	median, slow := [2]time.Duration{}, [2]time.Duration{}
 	for i := range took {
 		median[i], slow[i] = percentile(took[i], 50), percentile(took[i], 99)

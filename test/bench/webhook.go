@@ -93,8 +93,8 @@ func (b *bencher) webhook(ctx context.Context) ([]figure, error) {
 	resident, err := memory(receiver.PID(), "VmHWM")
 	what := fmt.Sprintf("webhook, %d events/s, 1 in %d relevant, batches of %d for %s", batchEvents*batchesSecond, webhookEvery, batchEvents, webhookFor)
 	return []figure{
-		{what + ": answers other than 200", fmt.Sprintf("%d of %d", refused, len(took)), "-", "-", "0"},
+		{what + ": responses other than 200", fmt.Sprintf("%d of %d", refused, len(took)), "-", "-", "0"},
 		{what + ": p99", ms(percentile(took, 99)), "-", "-", "≤ 250 ms"},
-		{what + ": most resident memory", mib(resident), "-", "-", "< 256 MiB"},
+		{what + ": peak resident memory", mib(resident), "-", "-", "< 256 MiB"},
 	}, errors.Join(err, receiver.Stop())
 }

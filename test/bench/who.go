@@ -84,10 +84,10 @@ func (b *bencher) who(ctx context.Context) ([]figure, error) {
 		return figure{what, ms(percentile(took, 50)), ms(percentile(curl, 50)), ratio(percentile(took, 50), percentile(curl, 50)), "≤ 1.2"}
 	}
 	return []figure{
-		{"who --since 30d, 1,000 requests among a million events: median time to the first row with signatures checked; beside unchecked",
+		{"who --since 30d, 1,000 requests among a million events: median time to the first row with signatures checked; baseline: unchecked",
 			ms(percentile(first, 50)), ms(percentile(unchecked, 50)), ratio(percentile(first, 50), percentile(unchecked, 50)), "≤ 300 ms"},
-		beside("the same, its LogsQL; beside the bare query, both over HTTP", asked),
-		beside("the same, its query, rows read and joined; beside the bare query over HTTP", joined),
+		beside("the same, its LogsQL; baseline: the bare query, both over HTTP", asked),
+		beside("the same, its query, rows read and joined; baseline: the bare query over HTTP", joined),
 	}, nil
 }
 

@@ -115,7 +115,7 @@ func (b *bencher) whoLog(ctx context.Context) ([]figure, error) {
 		ours, oursCPU, resident = append(ours, mine.elapsed), append(oursCPU, mine.cpu), max(resident, mine.resident)
 		grep, grepCPU = append(grep, theirs.elapsed), append(grepCPU, theirs.cpu)
 	}
-	jq := figure{"the same, elapsed; beside the equivalent jq filter, once", ms(median(ours)), "not installed", "-", "≥ 20"}
+	jq := figure{"the same, elapsed; baseline: the equivalent jq filter, once", ms(median(ours)), "not installed", "-", "≥ 20"}
 	if _, err := exec.LookPath("jq"); err == nil {
 		theirs, err := runCosted(ctx, nil, `"list"`, "jq", "-c", whoLogFilter, file.Name())
 		if err != nil {
@@ -128,11 +128,11 @@ func (b *bencher) whoLog(ctx context.Context) ([]figure, error) {
 	go func() { writer.CloseWithError(writeSecretLog(writer, 10*whoLogSize)) }()
 	tenfold, err := who("-", reader)
 	return []figure{
-		{fmt.Sprintf("who secret/NAME --log, 1 GiB with 5 %% Secret events, elapsed, median of %d; beside grep -F NAME", whoLogRounds),
+		{fmt.Sprintf("who secret/NAME --log, 1 GiB with 5 %% Secret events, elapsed, median of %d; baseline: grep -F NAME", whoLogRounds),
 			ms(median(ours)), ms(median(grep)), ratio(median(grep), median(ours)), "≥ 0.5"},
 		{"the same, CPU time", ms(median(oursCPU)), ms(median(grepCPU)), ratio(median(grepCPU), median(oursCPU)), "-"},
 		jq,
-		{"the same, peak resident memory for 10 GiB on standard input; beside the 1 GiB file", mib(tenfold.resident), mib(resident),
+		{"the same, peak resident memory for 10 GiB on standard input; baseline: the 1 GiB file", mib(tenfold.resident), mib(resident),
 			ratio(tenfold.resident, resident), "≤ 100 MiB"},
 	}, err
 }

@@ -5,7 +5,7 @@ accounts:
   - {kind: Static, name: backup, owner: platform}                # the platform's own: left alone
   - kind: Expression                                             # CEL over the values
     expression: "spec.?tenants.orValue([]).map(t, {'name': t.id + '-reader', 'username': t.id})"
-  - kind: Webhook                                                # whatever somebody else says
+  - kind: Webhook                                                # accounts returned by a webhook
     webhook:
       clientConfig:
         service: {namespace: cozy-kinds, name: accounts, port: 443, path: /accounts}
