@@ -100,7 +100,7 @@ func (i *installation) deleted(since time.Time) []string {
 func (i *installation) install(arguments ...string) {
 	i.t.Helper()
 	wait.For(i.t, func() error { // until the foreign kinds are served
-		out, err := i.helm(append([]string{"upgrade", "--install", "mintlog", chartFolder(), "--take-ownership", "--force-conflicts"}, arguments...)...)
+		out, err := i.helm(append([]string{"upgrade", "--install", "mintlog", chartFolder(), "--reset-values", "--take-ownership", "--force-conflicts"}, arguments...)...)
 		if err != nil {
 			err = fmt.Errorf("%v: %w: %s", arguments, err, out)
 		}

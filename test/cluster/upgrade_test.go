@@ -47,7 +47,15 @@ func (i *installation) installRelease(t *testing.T, helm, version, flags string)
 	i.Import(t, node.Image{Name: "ghcr.io/mintlog/mintlog:" + version, Entrypoint: []string{"/mintlog"}, Files: map[string]string{"/mintlog": binary}})
 	i.createTenantAndArchive(t)
 	i.do(t, helm+" install mintlog test/chart/testdata/mintlog-"+version+".tgz --create-namespace --wait"+flags)
-	i.do(t, "kubectl apply -f deploy/kinds/postgres/definition.yaml; mintlog enroll tenant-demo")
+	i.Apply(t, `
+apiVersion: cozystack.io/v1alpha1
+kind: ApplicationDefinition
+metadata: {name: postgres}
+spec:
+  application: {kind: Postgres, singular: postgres, plural: postgreses, openAPISchema: "{}"}
+  release: {prefix: postgres-}
+  credentials: {format: {name: scram-sha-256}, accounts: [{kind: ValuesMap, path: users}]}`)
+	i.do(t, "mintlog enroll tenant-demo")
 	// Only an application that is created in a later second than this record is seeded.
 	i.Eventually(t, "kubectl get configmap mintlog-kinds --namespace mintlog -o jsonpath='{.data.Postgres}' | grep . && sleep 2")
 	i.do(t, "kubectl apply -f "+examples+"orders.yaml")
