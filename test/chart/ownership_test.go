@@ -101,13 +101,28 @@ func TestFluxKeepsItsCRD(t *testing.T) {
 func TestNewInstallationAdoptsDefinitionsAndLeavesRoomForFlux(t *testing.T) {
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		const definition = "kubectl get applicationdefinition postgres -o jsonpath={.metadata.uid}"
-		u.run("helm install" + currentChart + " --set definitions.postgres=true")
+		const values = " --set definitions.postgres=true,kms.enabled=true,kms.host=kms:1"
+		u.run("helm install" + currentChart + values)
 		installed := u.run(definition)
 		u.run("kubectl create -f " + fluxCRD(t))
-		u.run("helm upgrade" + currentChart + " --set definitions.postgres=true")
-		require.Contains(t, u.run("helm get manifest mintlog"), "\nkind: ApplicationDefinition\n")
+		u.run("helm upgrade" + currentChart + values)
+		manifest := u.run("helm get manifest mintlog")
+		require.Contains(t, manifest, "\nkind: ApplicationDefinition\n")
+		require.Equal(t, 3, strings.Count(manifest, "\nkind: CustomResourceDefinition\n"), "the chart must recognize its own CRDs")
 		u.run("helm rollback mintlog")
+
+		u.run("helm uninstall mintlog")
+		u.run("helm install moved deploy/chart/mintlog --namespace elsewhere --create-namespace" + values)
+		u.run("helm uninstall moved --namespace elsewhere")
 		require.Equal(t, installed, u.run(definition))
+	})
+}
+
+func TestInstallationWithoutDefinitionsAcceptsHelmReleases(t *testing.T) {
+	withEachHelm(t, func(t *testing.T, u helmUser) {
+		u.run("helm install" + currentChart)
+		u.run("kubectl wait" + helmReleaseCRD + " --for condition=Established")
+		u.run("kubectl apply --namespace tenant-demo -f deploy/examples/quickstart/tenant.yaml -f deploy/examples/quickstart/orders.yaml")
 	})
 }
 

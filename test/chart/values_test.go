@@ -20,6 +20,8 @@ func TestOfflineRendersAreIdenticalAndHaveNoForeignCRD(t *testing.T) {
 	require.Equal(t, 3, strings.Count(string(render(t, stubs...)), "Prune=false,Delete=false"))
 	withOwners := render(t, append(stubs, "--api-versions", "source.toolkit.fluxcd.io/v1,apps.cozystack.io/v1alpha1")...)
 	require.Equal(t, 1, strings.Count(string(withOwners), "kind: CustomResourceDefinition"))
+	_, err := cluster.RenderChart(t.Context(), "--set", "definitions.postgres=true", "--api-versions", "apps.cozystack.io/v1alpha1")
+	require.ErrorContains(t, err, "must be false on Cozystack")
 }
 
 func TestPodCustomizationReachesEveryComponent(t *testing.T) {

@@ -8,7 +8,7 @@ shape: ""
 # Secret in them.
 enrolledNamespaces: []
 
-# ApplicationDefinitions to install for AccountSets. The chart never deletes one, or overwrites one it did not create.
+# ApplicationDefinitions to install for AccountSets. Disabling one does not delete it. Helm skips one that already exists.
 definitions:
   # Kind `Postgres`: inline roles of a CloudNativePG Cluster.
   postgres: false
@@ -92,8 +92,9 @@ crds:
   # without cluster access, as Argo CD does, set `true` unless Cozystack provides it.
   applicationDefinitions: auto
   # A stub of Flux's HelmRelease CRD, to declare HelmReleases without Flux. It blocks a later Flux installation.
-  # `existing` only maintains a stub that this release already has; `auto`, `true` and `false` work as above.
-  helmReleases: existing
+  # `auto`, `true` and `false` work as above. Empty means `auto`, except that no new stub is installed if one of
+  # `definitions` is enabled. Set `false` if you plan to install Flux.
+  helmReleases: ""
   # Install the KMSSecret CRD when `kms.enabled` is set.
   kmsSecrets: true
 

@@ -26,6 +26,11 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- merge $object (dict "metadata" (dict "annotations" (include "mintlog.keep" . | fromYaml))) | toYaml }}
 {{- end -}}
 
+{{/* True for another project's CRD: controller-gen describes apiVersion, and our schemas do not. */}}
+{{- define "mintlog.isGeneratedCRD" -}}
+{{- with . }}{{ dig "schema" "openAPIV3Schema" "properties" "apiVersion" "description" "" (first .spec.versions) }}{{ end }}
+{{- end -}}
+
 {{/* True if the chart renders a CRD. ownerAPI is an API that only the CRD's real owner serves; Argo CD reports it even
      without cluster access. (dict "root" $ "name" "…" "wanted" "auto" "ownerAPI" "…") */}}
 {{- define "mintlog.bringsCRD" -}}
@@ -36,9 +41,8 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- if has $wanted (list "true" "auto") }}yes{{ end }}
 {{- else if and (eq $wanted "true") (not (.root.Capabilities.APIVersions.Has .ownerAPI)) }}yes{{ end }}
 {{- else if not (include "mintlog.isForeign" (dict "root" .root "live" $live)) }}
-{{- /* A system that replaces our CRD leaves Helm's annotations on it. Its generated schema describes apiVersion; ours does not. */}}
-{{- $replaced := dig "schema" "openAPIV3Schema" "properties" "apiVersion" "description" "" (first $live.spec.versions) }}
-{{- if and (ne $wanted "false") (not $replaced) }}yes
+{{- /* A system that replaces our CRD leaves Helm's annotations on it. */}}
+{{- if and (ne $wanted "false") (not (include "mintlog.isGeneratedCRD" $live)) }}yes
 {{- else if ne (get $live.metadata.annotations "helm.sh/resource-policy") "keep" }}
 {{- fail (printf "Helm would delete the CRD %s and all its objects. First run: kubectl annotate crd %s helm.sh/resource-policy=keep" .name .name) }}
 {{- end }}

@@ -7,7 +7,9 @@
 ---
 {{ include "mintlog.keptFile" (dict "root" . "file" "applicationdefinitions") }}
 {{- end }}
-{{- if include "mintlog.bringsCRD" (dict "root" . "name" "helmreleases.helm.toolkit.fluxcd.io" "wanted" .Values.crds.helmReleases "ownerAPI" "source.toolkit.fluxcd.io/v1") }}
+{{- /* An installation for AccountSets needs no stub, and only maintains one that it already has. */}}
+{{- $stub := toString .Values.crds.helmReleases | default (has true (values .Values.definitions) | ternary "existing" "auto") }}
+{{- if include "mintlog.bringsCRD" (dict "root" . "name" "helmreleases.helm.toolkit.fluxcd.io" "wanted" $stub "ownerAPI" "source.toolkit.fluxcd.io/v1") }}
 ---
 {{ include "mintlog.keptFile" (dict "root" . "file" "helmreleases") }}
 {{- end }}

@@ -6,7 +6,11 @@
 {{- $part := dict "root" . "part" "kms" "user" 65532 "kubernetes" true }}
 {{- $name := include "mintlog.serviceAccount" $part }}
 {{- $subject := list (dict "kind" "ServiceAccount" "name" $name "namespace" .Release.Namespace) | toJson }}
-{{- if .Values.crds.kmsSecrets }}
+{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "kmssecrets.secrets.lux.network" }}
+{{- if and .Values.crds.kmsSecrets (include "mintlog.isGeneratedCRD" $crd) }}
+{{- fail "the KMSSecret CRD belongs to another operator: set crds.kmsSecrets=false and see docs/kms.md" }}
+{{- end }}
+{{- if include "mintlog.bringsCRD" (dict "root" . "name" "kmssecrets.secrets.lux.network" "wanted" .Values.crds.kmsSecrets "ownerAPI" "") }}
 {{ include "mintlog.keptFile" (dict "root" . "file" "kmssecrets") }}
 ---
 {{- end }}
