@@ -79,7 +79,8 @@ func TestRotatedFilesThatWereReadMayGo(t *testing.T) {
 		all = append(all, id)
 		b.arrive(all...)
 		backup := b.rotate()
-		b.append(otherLine("x")) // kube-apiserver rotates at a write
+		// kube-apiserver rotates at a write. The lengths differ, or read could take an offset in the old file for the new one.
+		b.append(otherLine(strings.Repeat("x", i+1)))
 		b.read()
 		if i%3 == 0 {
 			b.restart()
