@@ -18,7 +18,7 @@ func TestAPartIsHealthyWhileNothingThatItAsksAnswers(t *testing.T) {
 	require.NoError(t, os.WriteFile(kubeconfig, []byte(`{"apiVersion": "v1", "kind": "Config", "current-context": "a",
 		"contexts": [{"name": "a", "context": {"cluster": "a"}}], "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1:1"}}]}`), 0o600))
 	for _, arguments := range [][]string{
-		{"archive", "--nats=nats://127.0.0.1:1", "--victorialogs=http://127.0.0.1:1", "--key-file=" + filepath.Join(t.TempDir(), "key")},
+		{"archive", "--nats=nats://127.0.0.1:1", "--victorialogs=http://127.0.0.1:1"},
 		{"project", "--nats=nats://127.0.0.1:1", "--kubeconfig=" + kubeconfig},
 		{"accounts", "--kubeconfig=" + kubeconfig},
 	} {

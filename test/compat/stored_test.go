@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -31,7 +32,9 @@ import (
 // The audit log and the stream no longer have most of a fixture's events, so the stored evidence is their only source.
 func TestStoredDataOpensWhole(t *testing.T) {
 	cluster := sandbox.Open(t, sandbox.Options{Apiservers: 1})
-	require.NoError(t, cluster.LayDefinition(t.Context()))
+	require.NoError(t, cluster.InstallDefinition(t.Context(), "Postgres", map[string]any{ // the fixtures' passwords have another format
+		"format": map[string]any{"name": "sha256"}, "accounts": []any{map[string]any{"kind": "ValuesMap", "path": "users"}},
+	}))
 	for _, fixture := range surface.Files(t, "stored.zip") {
 		release := filepath.Base(filepath.Dir(fixture))
 		t.Run(release, func(t *testing.T) {
@@ -46,6 +49,7 @@ func TestStoredDataOpensWhole(t *testing.T) {
 			i.awaitHistories(release)
 			i.checkWho(archive, release)
 			i.checkVerify(archive)
+			i.checkRestoredSeries()
 			require.NoError(t, current.Stop())
 			i.checkGaps()
 			assert.NotContains(t, string(readFile(t, current.LogFile())), "checkpoint cannot be used")
@@ -110,6 +114,7 @@ func (i *installation) awaitHistories(release string) {
 			shown, err := i.View(i.t.Context(), sandbox.Call{Person: sandbox.Jane, Path: credential.Name})
 			require.NoError(t, err)
 			assert.Equal(t, want, summary(shown.Status), credential.Name)
+			assert.Equal(t, "sha256", shown.Spec.NextFormat)
 		}, time.Minute, 100*time.Millisecond)
 	}
 }
@@ -165,6 +170,16 @@ func (i *installation) checkVerify(archive string) {
 		assert.Regexp(t, `[1-9]\d* rows? match`, printed)
 		assert.NotContains(t, printed, minted, "its history must be compared, not excused")
 	}, time.Minute, time.Second)
+}
+
+// checkRestoredSeries wants a label value of 0.1.0, which surface.txt does not list.
+func (i *installation) checkRestoredSeries() {
+	response, err := http.Get("http://" + i.MetricsAddress() + "/metrics")
+	require.NoError(i.t, err)
+	defer response.Body.Close()
+	metrics, err := io.ReadAll(response.Body)
+	require.NoError(i.t, err)
+	assert.Contains(i.t, string(metrics), `mintlog_ingest_dropped_bytes_total{reason="too_large"`)
 }
 
 // checkGaps wants the recorded gaps, none from resuming at the checkpoint, and one for the webhook's downtime since the
