@@ -66,6 +66,8 @@ type cluster struct {
 	enrolled    []enrolment.Enrolment
 	bindings    []rbacv1.RoleBinding
 	roles       []rbacv1.Role // grants
+
+	hasAccountSetCRD bool
 }
 
 // the reads a part of the cluster, if nobody has.
@@ -183,6 +185,7 @@ func (d *Doctor) readReleases(ctx context.Context, c *cluster) error {
 	if err != nil {
 		return err
 	}
+	c.hasAccountSetCRD = true
 	for i := range sets.Items {
 		set := informers.ReadAccountSet(&sets.Items[i])
 		c.releases = append(c.releases, release{

@@ -51,6 +51,9 @@ func (d *Doctor) lookAtPolicies(ctx context.Context, c *cluster) []Finding {
 		}
 		findings = append(findings, finding)
 	}
+	if c.the(listReleases) == nil && c.hasAccountSetCRD {
+		findings = append(findings, c.judgePolicy("mintlog-accountsets"))
+	}
 	return findings
 }
 
