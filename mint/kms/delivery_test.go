@@ -90,9 +90,9 @@ func TestAnApplicationGetsItsPasswordAndNobodySeesIt(t *testing.T) {
 		c.Env = []string{"KUBECONFIG=" + cluster.Kubeconfig(sandbox.ClusterAdmin, 0)}
 		out, err := c.Output()
 		answer = out
-		return err == nil && strings.HasSuffix(string(out), "\nWho changed a value inside the KMS is not in this log. Ask the KMS.\n") &&
-			regexp.MustCompile(`Secret tenant-beta/orders-db made, from zap://`+store.Address+`/tenant-beta\?env=default +mintlog`).Match(out) &&
-			regexp.MustCompile(`KMSSecret tenant-beta/orders (made|changed) +cluster-admin`).Match(out)
+		return err == nil && strings.HasSuffix(string(out), "\nThis log does not show who changed a value inside the KMS. Check the KMS's own audit log.\n") &&
+			regexp.MustCompile(`Secret tenant-beta/orders-db created, from zap://`+store.Address+`/tenant-beta\?env=default +mintlog`).Match(out) &&
+			regexp.MustCompile(`KMSSecret tenant-beta/orders (created|changed) +cluster-admin`).Match(out)
 	}, "who pointed the Secret there, and when it was written")
 	t.Logf("%s", answer)
 

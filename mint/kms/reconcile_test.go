@@ -369,7 +369,7 @@ func TestTheOperatorGetsNoTokenOfAServiceAccount(t *testing.T) {
 		}, metav1.CreateOptions{})
 		return err
 	}
-	require.ErrorContains(t, create(corev1.SecretTypeServiceAccountToken, labels), "kms makes no Secret that gives access to the cluster")
+	require.ErrorContains(t, create(corev1.SecretTypeServiceAccountToken, labels), "must not create a Secret that gives access to the cluster")
 	require.ErrorContains(t, create(corev1.SecretTypeOpaque, nil), "marked as those of a KMSSecret")
 	require.NoError(t, create(corev1.SecretTypeOpaque, labels))
 	s := n.secret("orders")
