@@ -84,13 +84,18 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		{"docs/reviewers.md", sandbox.ClusterAdmin, nil},
 		{"docs/locked-out.md", sandbox.ClusterAdmin, map[string]func(){"kubectl credentials mint": nil}}, // as the page for tenants does
 		{"docs/examples.md", sandbox.ClusterAdmin, nil},
-		{"docs/verify.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil, "kubectl get configmap": nil}}, // projector/verify checks exports, and rotates and revokes keys
+		{"docs/verify.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil}}, // projector/verify rotates and revokes keys
 	} {
 		t.Run(page.name, func(t *testing.T) {
 			if page.person == sandbox.Jane {
 				layOrders(t)
 			}
-			follow(t, page.name, sandbox.TenantAcme, openShell(t, environment(t, page.person)...), page.inPlace)
+			terminal := openShell(t, environment(t, page.person)...)
+			if page.name == "docs/verify.md" { // its commands create files
+				_, _, err := terminal.run("cd")
+				require.NoError(t, err)
+			}
+			follow(t, page.name, sandbox.TenantAcme, terminal, page.inPlace)
 		})
 	}
 }
