@@ -44,9 +44,10 @@ rules:
 // A herd is many applications in a sandbox of their own.
 type herd struct {
 	*sandbox.Sandbox
-	admin kubernetes.Interface
-	count int           // applications
-	took  time.Duration // the role, for all of them
+	admin  kubernetes.Interface
+	count  int           // applications
+	took   time.Duration // the role, for all of them
+	writes float64       // by the controller in that time
 }
 
 func namespaceOf(n int) string   { return fmt.Sprintf("tenant-herd-%03d", n%inNamespaces) }
@@ -98,7 +99,7 @@ func (b *bencher) applications(ctx context.Context) (_ []figure, err error) {
 		}
 	}
 	for _, p := range bare {
-		rate, bareRate := float64(h.count*objectsOfEach)/h.took.Seconds(), float64(2*quarter*objectsOfEach)/p.took.Seconds()
+		rate, bareRate := h.writes/h.took.Seconds(), float64(2*quarter*objectsOfEach)/p.took.Seconds()
 		figures = append(figures, figure{
 			fmt.Sprintf("%d applications of %d accounts in %d namespaces: the accounts controller's write rate; baseline: bare client-go %s", h.count, accountsOfEach, inNamespaces, p.as),
 			perSecond(rate), perSecond(bareRate), ratio(rate, bareRate), "≥ 0.80",
@@ -145,8 +146,9 @@ func (h *herd) measureRole(ctx context.Context) ([]figure, error) {
 		return nil, err
 	}
 	defer role.stop() // a second time where all goes well
-	for written := 0.0; written < float64(h.count*objectsOfEach); {
-		if written, err = counted(role.metrics, "mintlog_accounts_writes_total", ""); err != nil {
+	// Only Secrets count towards completion: the controller also deletes the grants that the baseline left behind.
+	for secrets := 0.0; secrets < float64(h.count*accountsOfEach); {
+		if secrets, err = counted(role.metrics, "mintlog_accounts_writes_total", "secret"); err != nil {
 			return nil, err
 		}
 		if err := pause(ctx, 100*time.Millisecond); err != nil {
@@ -154,6 +156,9 @@ func (h *herd) measureRole(ctx context.Context) ([]figure, error) {
 		}
 	}
 	h.took = time.Since(began)
+	if h.writes, err = counted(role.metrics, "mintlog_accounts_writes_total", ""); err != nil {
+		return nil, err
+	}
 	asked, err := h.steady(ctx)
 	if err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/wait"
 )
 
 const (
@@ -220,7 +221,13 @@ func (b *bencher) plugin(ctx context.Context) ([]figure, error) {
 			return nil, err
 		}
 	}
-	if err := b.sandbox.AwaitAccounts(ctx, pluginTenant, pluginApps*pluginUsers); err != nil {
+	if err := wait.Until(ctx, func(ctx context.Context) error { // for the mint server's cache, which lags behind the Secrets
+		out, err := b.sandbox.Output(ctx, sandbox.ClusterAdmin, "kubectl", "get", "credentials", "--no-headers", "-n", pluginTenant)
+		if listed := strings.Count(out, "\n"); err == nil && listed < pluginApps*pluginUsers {
+			return fmt.Errorf("only %d credentials are listed", listed)
+		}
+		return err
+	}); err != nil {
 		return nil, err
 	}
 	commands := [2][]string{{"kubectl-credentials", "list", "-n", pluginTenant}, {"kubectl", "get", "credentials", "-n", pluginTenant}}

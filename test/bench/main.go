@@ -86,6 +86,7 @@ var scenarios = []scenario{
 	{"vault", "a PostgreSQL password rotation, compared with Vault", (*bencher).vault},
 	{"idle", "mintlog all with 1,000 accounts while nothing happens", (*bencher).idle},
 	{"mint", "a mint through kube-apiserver", (*bencher).mint},
+	{"mintsteps", "the steps of a mint, each timed alone", (*bencher).mintSteps},
 	{"attribution", "from a mint to the name in the view", (*bencher).attribution},
 	{"list", "the view of a thousand accounts", (*bencher).list},
 	{"plugin", "kubectl credentials list of five thousand", (*bencher).plugin},

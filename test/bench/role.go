@@ -100,10 +100,10 @@ func (h *herd) barePrograms(ctx context.Context) ([]*bareProgram, error) {
 	}
 	client, err := kubernetes.NewForConfig(protobuf(config))
 	return []*bareProgram{
-		{as: "as cluster-admin, who may grant what he does not hold", client: h.admin, grant: "bare-", secret: "-account", labels: map[string]string{
+		{as: "as cluster-admin, which skips the escalation check", client: h.admin, grant: "bare-", secret: "-account", labels: map[string]string{
 			"credentials.cozystack.io/account": "false", "internal.cozystack.io/tenantresource": "false",
 		}},
-		{as: "with the role's identity", client: client, grant: "credentials-bare-", secret: ".account", labels: map[string]string{
+		{as: "with the controller's identity", client: client, grant: "credentials-bare-", secret: ".account", labels: map[string]string{
 			"credentials.cozystack.io/account": "true", "internal.cozystack.io/tenantresource": "false", "internal.cozystack.io/managed-by-cozystack": "true",
 		}},
 	}, err
