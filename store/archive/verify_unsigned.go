@@ -135,7 +135,7 @@ func (c *rowChecker) confrontSuspects(r row) error {
 func (c *rowChecker) judge(u *unsignedRow) {
 	signing := !c.verdict.Since.IsZero() && !u.at.Before(c.verdict.Since)
 	// Release 0.1.0 wrote an event ID but no cluster, and may have run again after a rollback.
-	imitation := u.seal == 0 && (u.classified || signing && !u.foreign && u.hasCluster)
+	imitation := u.seal == 0 && signing && (u.classified || !u.foreign && u.hasCluster)
 	switch {
 	case u.contradicted:
 		c.report(Contradicting, u.namespace, u.at, 1)
@@ -147,7 +147,7 @@ func (c *rowChecker) judge(u *unsignedRow) {
 	case u.seal == sealMissing, imitation:
 		c.report(Inserted, u.namespace, u.at, 1)
 		return
-	case u.seal == 0 && (u.unreadable || u.event != nil && isChange(u.event)):
+	case u.seal == 0 && (u.classified || u.unreadable || u.event != nil && isChange(u.event)):
 		c.doubt(doubtUnsigned, u.at, 1)
 	}
 	c.verdict.Unsigned++
