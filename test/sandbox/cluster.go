@@ -192,7 +192,7 @@ func (s *Sandbox) layAccess(ctx context.Context) error {
 			return err
 		}
 	}
-	s.say("mintlog's roles and the tenants are laid")
+	s.say("mintlog's roles and the tenants are created")
 	return nil
 }
 
