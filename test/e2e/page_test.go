@@ -259,7 +259,7 @@ func aDashboardHasIt(t *testing.T, b *browser) {
 	w.press("I have saved it")
 	w.see(".history li:first-child bdi", "system:serviceaccount:tenant-acme:tenant-acme")
 	logOut()
-	w.do(chromedp.Click(chromedp.CSS("nav a")))
+	evaluate[string](w, `location.hash = '#/tenant-acme'`) // not by its link: a background refresh may already have removed it
 	w.see("h1", "You are logged out")
 	w.picture("logged-out")
 }
