@@ -62,6 +62,18 @@ func awaitGone(t *testing.T, secret *corev1.Secret) {
 	})
 }
 
+// awaitCollector waits until the garbage collector has seen a Secret. It sees Secrets in order, so it has once it deletes
+// a later one whose owner does not exist.
+func awaitCollector(t *testing.T, secret *corev1.Secret) {
+	t.Helper()
+	later, err := cluster.Kubernetes(admin, 0).CoreV1().Secrets(secret.Namespace).Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+		GenerateName:    "garbage-",
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "absent", UID: "absent-" + secret.UID}},
+	}}, metav1.CreateOptions{})
+	require.NoError(t, err)
+	awaitGone(t, later)
+}
+
 func TestAnAccountSecretGoesWithItsApplicationInEveryWayThatKubernetesHas(t *testing.T) {
 	namespace := fresh(t, "tenant-collected")
 	releases := dynamic.NewForConfigOrDie(cluster.RESTConfig(sandbox.ClusterAdmin, 0)).Resource(sandbox.HelmReleases).Namespace(namespace)
@@ -70,6 +82,7 @@ func TestAnAccountSecretGoesWithItsApplicationInEveryWayThatKubernetesHas(t *tes
 			metav1.DeletePropagationBackground: "background", metav1.DeletePropagationForeground: "foreground", metav1.DeletePropagationOrphan: "orphan",
 		}[how]
 		secret := owned(t, namespace, name)
+		awaitCollector(t, secret)
 		require.NoError(t, releases.Delete(t.Context(), "redis-"+name, metav1.DeleteOptions{PropagationPolicy: &how}))
 		if how != metav1.DeletePropagationOrphan {
 			awaitGone(t, secret)
