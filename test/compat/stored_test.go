@@ -29,6 +29,9 @@ import (
 	"github.com/mintlog/mintlog/test/wait"
 )
 
+// patience must exceed the two minutes that the stream can take to redeliver what a killed process had not acknowledged.
+const patience = 5 * time.Minute
+
 // The audit log and the stream no longer have most of a fixture's events, so the stored evidence is their only source.
 func TestStoredDataOpensWhole(t *testing.T) {
 	cluster := sandbox.Open(t, sandbox.Options{Apiservers: 1})
@@ -115,7 +118,7 @@ func (i *installation) awaitHistories(release string) {
 			require.NoError(t, err)
 			assert.Equal(t, want, summary(shown.Status), credential.Name)
 			assert.Equal(t, "sha256", shown.Spec.NextFormat)
-		}, time.Minute, 100*time.Millisecond)
+		}, patience, 100*time.Millisecond)
 	}
 }
 
@@ -169,7 +172,7 @@ func (i *installation) checkVerify(archive string) {
 		assert.NoError(t, err, printed)
 		assert.Regexp(t, `[1-9]\d* rows? match`, printed)
 		assert.NotContains(t, printed, minted, "its history must be compared, not excused")
-	}, time.Minute, time.Second)
+	}, patience, time.Second)
 }
 
 // checkRestoredSeries wants a label value of 0.1.0, which surface.txt does not list.
