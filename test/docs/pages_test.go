@@ -35,6 +35,7 @@ func quickstart(t *testing.T) {
 		})
 		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantAcme, sandbox.TenantBeta)
 		require.NoError(t, err, out)
+		require.NoError(t, cluster.AwaitFirstSight(t.Context(), "Postgres"))
 		layApplication(t, sandbox.TenantAcme, "orders")
 		layApplication(t, sandbox.TenantBeta, "orders")
 		require.NoError(t, cluster.AwaitAccounts(t.Context(), sandbox.TenantAcme, len(logins)))
