@@ -97,6 +97,12 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 				require.NoError(t, err)
 			}
 			follow(t, page.name, sandbox.TenantAcme, terminal, page.inPlace)
+			if page.name == "docs/accountsets.md" { // it deletes billing, whose Secrets caughtUp must not list on a later page
+				wait.True(t, func() bool {
+					names, err := cluster.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", "get", "secrets", "-n", sandbox.TenantAcme, "-o", "name")
+					return err == nil && !strings.Contains(names, "secret/billing.")
+				}, "the Secrets of the AccountSet billing still exist")
+			}
 		})
 	}
 }
