@@ -135,6 +135,10 @@ func TestDefaultInstallationFiresOnlyWhileSomethingIsBroken(t *testing.T) {
 	// No controller computes this quota's status, so kube-apiserver rejects new Secrets.
 	i.kubectl("create", "quota", "no-secrets", "--hard=secrets=0")
 	i.kubectl("patch", "quota", "no-secrets", "--subresource=status", "--type=merge", "--patch", `{"status": {"hard": {"secrets": "0"}}}`)
+	wait.True(t, func() bool {
+		_, err := i.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", "create", "secret", "generic", "probe", "--dry-run=server", "--namespace", sandbox.TenantAcme)
+		return err != nil && strings.Contains(err.Error(), "quota: no-secrets")
+	}, "the quota is not enforced")
 	_, err := i.InstallRelease(t.Context(), sandbox.TenantAcme, "Postgres", "billing", sandbox.Values("app"))
 	require.NoError(t, err)
 	i.expectFiring("MintlogAccountsStuck")
