@@ -73,6 +73,7 @@ func (i *installation) checkRepair() {
 		require.NoError(t, err)
 		return secret.Annotations[history.Annotation]
 	}
+	wait.True(t, func() bool { return shown() != "" }, "the projector writes the history")
 	want := shown()
 	require.Contains(t, want, sandbox.Jane)
 	projector, err := i.ServiceAccountKubeconfig(t.Context(), "projector", 0) // anyone else's write is corrected at once
