@@ -11,8 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 	authorizationv1 "k8s.io/api/authorization/v1"
 
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/test/sandbox"
 	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/wait"
 )
 
 const (
@@ -80,6 +82,15 @@ func (c *cluster) runParts(t *testing.T, ownUsers string) {
 	_, err = c.Run(t.Context(), "archiver", c.Binary(), "archive", ownUsers, "--nats="+nats, "--metrics-address=",
 		"--victorialogs="+c.VictoriaLogsURL(), "--key-file="+filepath.Join(c.Directory(), "archive.key"))
 	require.NoError(t, err)
+}
+
+// awaitPublicKey waits until the projector has recorded the archiver's key, up to five seconds after the first seal.
+func (c *cluster) awaitPublicKey(t *testing.T) {
+	configMaps := c.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().ConfigMaps(sandbox.Namespace)
+	wait.True(t, func() bool {
+		record, err := seals.Read(t.Context(), configMaps)
+		return err == nil && len(record.Keys) > 0
+	}, "no public key is recorded")
 }
 
 // run runs a command line, whose arguments contain no spaces, in the tenant's namespace. It returns stdout and stderr.

@@ -107,6 +107,7 @@ func (c *cluster) play(t *testing.T, table ...scenario) {
 		}
 		s.act(a)
 	}
+	c.awaitPublicKey(t)
 	for i := range table {
 		s := table[len(table)-1-i] // once the last one is archived, a row that must be absent has had time to appear
 		t.Run(s.name, func(t *testing.T) { c.check(t, s) })
