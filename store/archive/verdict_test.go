@@ -83,6 +83,14 @@ func (s *scenario) seal(key ed25519.PrivateKey, events ...event.Event) {
 func (s *scenario) loseStream() { s.chain = &chain{cluster: DefaultCluster} }
 func (s *scenario) record()     { s.Heads, s.RecordedSince = s.Heads.Join(s.chain.heads), yesterday }
 
+// withholdNextDay seals the first batches of two more days, as after a backlog. Only the second, which names the first, is stored.
+func (s *scenario) withholdNextDay() {
+	stored := len(s.rows)
+	s.seal(testKey, auditlog.Mint(yesterday.Add(oneDay/2), 10))
+	s.rows = s.rows[:stored]
+	s.seal(testKey, auditlog.Mint(yesterday.Add(-oneDay), 11))
+}
+
 func (s *scenario) copyUnsigned(changes row) {
 	copied := maps.Clone(s.rows[3])
 	copied[fieldBatch], copied[fieldEventID] = "", ""
@@ -129,6 +137,7 @@ func TestVerifyDoesNotAccuseAnHonestArchive(t *testing.T) {
 		{"export ends within a batch", "PartialDay", func(s *scenario) { s.rows = s.rows[:7] }},
 		{"row in transit", "Pending", func(s *scenario) { s.rows, s.Now = slices.Delete(s.rows, 6, 7), time.Now() }},
 		{"batch in transit", "Pending", func(s *scenario) { s.rows, s.Now = slices.Delete(s.rows, 3, 6), time.Now() }},
+		{"first batch of a day in transit", "Pending", func(s *scenario) { s.withholdNextDay(); s.Now = time.Now() }},
 		{"just installed", "Pending", func(s *scenario) { s.rows, s.Keys, s.RecordedSince = nil, nil, s.Now }},
 		{"first key not recorded yet", "Pending", func(s *scenario) { s.Keys, s.RecordedSince, s.Now = nil, yesterday, time.Now() }},
 		{"new key not recorded yet", "Pending", func(s *scenario) { s.seal(otherKey, next); s.Now = time.Now() }},
@@ -173,6 +182,8 @@ func TestVerifyDetectsForgeries(t *testing.T) {
 		{"start removed despite --since", "Removed", func(s *scenario) { s.rows, s.Kept = s.rows[3:], yesterday.Truncate(oneDay) }},
 		{"batch removed", "Removed", func(s *scenario) { s.rows = slices.Delete(s.rows, 3, 6) }},
 		{"recorded row removed at once", "Removed", func(s *scenario) { s.record(); s.rows, s.Now = slices.Delete(s.rows, 6, 7), time.Now() }},
+		{"day removed", "Removed", func(s *scenario) { s.withholdNextDay() }},
+		{"recorded day removed at once", "Removed", func(s *scenario) { s.withholdNextDay(); s.record(); s.Now = time.Now() }},
 		{"everything removed", "NothingSigned! Removed", func(s *scenario) { s.record(); s.rows = nil }},
 		{"appended with a revoked key", "RevokedKey!", func(s *scenario) { s.record(); s.seal(testKey, auditlog.Mint(yesterday, 10)); s.Revoked = s.Keys }},
 	})

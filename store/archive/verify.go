@@ -56,6 +56,8 @@ type checker struct {
 	links     map[string]*link // by the seal's digest
 	expect    Heads            // the newest seals that are known to have existed
 	cutSeries map[string]bool  // series with sealed rows from before the start of the export
+
+	firstNamed map[string]time.Time // by series, when another series' seal first named it
 }
 
 func newChecker(cluster string, o VerifyOptions) *checker {
@@ -70,7 +72,7 @@ func newChecker(cluster string, o VerifyOptions) *checker {
 	}
 	c := &checker{
 		VerifyOptions: o, cluster: cluster, tally: tally{map[differenceKey]*Difference{}, map[Doubt]*Doubt{}},
-		links: map[string]*link{}, expect: Heads{}, cutSeries: map[string]bool{},
+		links: map[string]*link{}, expect: Heads{}, cutSeries: map[string]bool{}, firstNamed: map[string]time.Time{},
 	}
 	maps.Copy(c.expect, o.Heads)
 	return c

@@ -89,6 +89,7 @@ func (c *checker) extendTrust() {
 		c.verdict.Since = earliest(cmp.Or(c.verdict.Since, l.since), l.since)
 		confirm(l.previous)
 		for series, head := range l.heads {
+			c.firstNamed[series] = earliest(cmp.Or(c.firstNamed[series], l.sealedAt), l.sealedAt)
 			if confirm(head.Digest); head.Number > c.expect[series].Number {
 				c.expect[series] = head
 			}
@@ -130,6 +131,8 @@ func (c *checker) checkChains() {
 	for series, head := range c.expect {
 		switch day := startOf(series); {
 		case head.Number == 0 || chains[series] != nil || day.Before(c.exportStart()):
+		case c.isPending(series, 1, c.firstNamed[series]):
+			c.doubt(doubtPending, day, 0)
 		case !day.Before(kept):
 			c.report(Removed, "", day, 0)
 			c.report(Removed, "", day.Add(oneDay-time.Microsecond), 0)
