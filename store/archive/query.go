@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -137,7 +138,7 @@ func (f *results) takeMicrosecond(signed, others []*event.Event) error {
 	for i, e := range slices.Concat(signed, others) {
 		switch id := e.Identity(); {
 		case seen[id]:
-		case i >= len(signed) && slices.ContainsFunc(signed, func(s *event.Event) bool { return contradicts(s, *e) }):
+		case i >= len(signed) && slices.ContainsFunc(signed, func(s *event.Event) bool { return attribution.ContradictsSigned(s, *e) }):
 			f.contradicted++
 		default:
 			seen[id], e.Source = true, sourceArchive

@@ -11,19 +11,6 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// contradicts applies attribution.Contradicts, except to fields that a log shipper has dropped from the unsigned event.
-func contradicts(signed *event.Event, unsigned event.Event) bool {
-	person := attribution.ActorOf(&unsigned).Person
-	if signed.Identity() == unsigned.Identity() && (person != "" && person != attribution.ActorOf(signed).Person || unsigned.DryRun() && !signed.DryRun()) {
-		return true
-	}
-	if unsigned.Decision() == "" && unsigned.Stage == signed.Stage {
-		unsigned.Annotations = signed.Annotations
-	}
-	unsigned.User.Username = cmp.Or(unsigned.User.Username, signed.User.Username)
-	return attribution.Contradicts(signed, &unsigned)
-}
-
 // copyIdentity is the same for an event and for a log shipper's copy of it, which may have renamed annotations and a
 // time of reception in whole seconds.
 func copyIdentity(e event.Event) string {
@@ -126,7 +113,7 @@ func (c *rowChecker) confrontSuspects(r row) error {
 	}
 	if sealed, _ := b.find(r); sealed != nil {
 		for _, u := range suspects {
-			u.contradicted = u.contradicted || contradicts(&e, *u.event)
+			u.contradicted = u.contradicted || attribution.ContradictsSigned(&e, *u.event)
 		}
 	}
 	return nil

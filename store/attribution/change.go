@@ -1,6 +1,7 @@
 package attribution
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/mintlog/mintlog/store/event"
@@ -131,6 +132,21 @@ func sameRequest(a, b *event.Event) bool {
 	x, y := a.RequestReceivedTimestamp, b.RequestReceivedTimestamp
 	truncated := x.Equal(y.Truncate(time.Second)) || y.Equal(x.Truncate(time.Second))
 	return x.Equal(y) || truncated && (a.Stage != b.Stage || a.StageTimestamp.Equal(b.StageTimestamp))
+}
+
+// ContradictsSigned reports whether an unsigned event contradicts a signed one. It may lack fields, which log shippers
+// drop, but must not add a person or a dry run.
+func ContradictsSigned(signed *event.Event, unsigned event.Event) bool {
+	person := ActorOf(&unsigned).Person
+	adds := person != "" && person != ActorOf(signed).Person || unsigned.DryRun() && !signed.DryRun()
+	if adds && signed.Identity() == unsigned.Identity() {
+		return true
+	}
+	if unsigned.Decision() == "" && unsigned.Stage == signed.Stage {
+		unsigned.Annotations = signed.Annotations
+	}
+	unsigned.User.Username = cmp.Or(unsigned.User.Username, signed.User.Username)
+	return Contradicts(signed, &unsigned)
 }
 
 // Contradicts reports whether two events describe the same request and disagree on its sender, operation or outcome.

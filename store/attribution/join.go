@@ -89,9 +89,9 @@ func (c *Change) absorb(other *Change) bool {
 	doubted := c.Signature != Signed && other.Signature == Signed
 	final, otherFinal := c.Event.Stage != event.RequestReceived, other.Event.Stage != event.RequestReceived
 	switch {
-	case Contradicts(&c.Event, &other.Event):
-		other.claimed = trusted
-		c.Contradicted = c.Contradicted || trusted
+	case trusted && ContradictsSigned(&c.Event, other.Event):
+		other.claimed, c.Contradicted = true, true
+	case !trusted && Contradicts(&c.Event, &other.Event):
 	case c.Event.User.Username != other.Event.User.Username:
 	case final != otherFinal:
 		other.claimed = final && (!doubted || c.Event.Eligible()) // an unsigned refusal must not hide a signed request

@@ -83,6 +83,12 @@ func TestSignedRecordsWin(t *testing.T) {
 	truncated.RequestReceivedTimestamp = noon
 	f(genuine, genuine, "root Mint Done Signed")
 	f(genuine, events{truncated}, "root Mint Done Signed")
+	otherPerson := done
+	otherPerson.User.Extra = map[string][]string{"username": {"ivan"}}
+	f(genuine, events{otherPerson}, "root Mint Done Signed contradicted")
+	withoutDecision := lost
+	withoutDecision.Annotations = nil
+	f(events{lost, commit}, events{withoutDecision}, "root Mint Done Signed")
 	f(genuine, events{mint("root", 403), mint("ivan", 201)}, "root Mint Done Signed contradicted")
 	f(events{lost, commit}, events{later(mint("ivan", 201), time.Microsecond)}, "root Mint Done Signed", "ivan Mint Done Unsigned")
 	f(events{lost, commit}, events{later(commit, time.Second)}, "root Mint Done Signed", "mint Unasked Done Unsigned")
