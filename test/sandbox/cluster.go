@@ -64,9 +64,12 @@ func (s *Sandbox) Apply(ctx context.Context, namespace string, content map[strin
 	kind := given.GroupVersionKind()
 	what := strings.TrimSpace(kind.Kind + " " + given.GetName())
 	mapping, err := s.kinds.RESTMapping(kind.GroupKind(), kind.Version)
-	if meta.IsNoMatchError(err) { // a kind that came after the last look
-		s.kinds.Reset()
-		mapping, err = s.kinds.RESTMapping(kind.GroupKind(), kind.Version)
+	if meta.IsNoMatchError(err) { // a new kind, which discovery may list only after it is served
+		err = wait.Until(ctx, func(context.Context) error {
+			s.kinds.Reset()
+			mapping, err = s.kinds.RESTMapping(kind.GroupKind(), kind.Version)
+			return err
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("applying %s: %w", what, err)
