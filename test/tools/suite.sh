@@ -19,10 +19,14 @@ extended=$(directories "${patterns[@]}")
 main=$(directories ./... | grep -vxF "$extended")
 
 # make lint runs go vet. Results are not cached, because most depend on the programs in bin/.
-run() { xargs go test "$@" -vet=off -count=1 -timeout 30m -p 3; }
+run() { xargs go test "$@" -vet=off -count=1 -timeout 30m; }
 
 case ${1:-} in
-  main) MINTLOG_NO_SYSTEM_PACKAGES=1 run -skip "$expression" <<<"$main" ;;
+  main)
+    # These mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
+    echo "running the tests: the first result takes about two minutes"
+    MINTLOG_NO_SYSTEM_PACKAGES=1 run -p 4 -skip "$expression" <<<"./store/stream ./test/e2e ./mint/controller ./store/archive $main"
+    ;;
   extended)
     mixed=
     for name in "${names[@]}"; do
@@ -31,8 +35,8 @@ case ${1:-} in
       mixed+=$found$'\n'
     done
     status=0
-    run <<<"$extended" || status=1
-    sort -u <<<"$mixed" | run -run "$expression" || status=1
+    run -p 3 <<<"$extended" || status=1
+    sort -u <<<"$mixed" | run -p 3 -run "$expression" || status=1
     CGO_ENABLED=1 run -C cmd/fluentbit <<<./... || status=1
     exit $status
     ;;
