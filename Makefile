@@ -22,7 +22,7 @@ tools: ## put mintlog and the servers and tools of test-all into bin/
 
 demo: ## mint, log in and attribute a password on real local servers
 	@./test/tools/build.sh demo
-	@$(RUN) ./test/demo
+	@env -u GOGC bin/demo
 
 test: ## run the unit tests and the main end-to-end tests
 	@./test/tools/build.sh test

@@ -37,7 +37,7 @@ func tell(ctx context.Context) (err error) {
 		title string
 		tell  func(context.Context) error
 	}{
-		{"Start etcd, two kube-apiservers with audit logs, VictoriaLogs, PostgreSQL and mintlog", s.start},
+		{"Start etcd, kube-apiserver with an audit log, VictoriaLogs, PostgreSQL and mintlog", s.start},
 		{"The orders application has two accounts and no issued password", s.notIssued},
 		{"Jane, admin of tenant-acme, mints a password and sees it once", s.janeMints},
 		{"She logs in to PostgreSQL with it", s.janeLogsIn},
@@ -59,7 +59,7 @@ func tell(ctx context.Context) (err error) {
 
 func (s *story) start(ctx context.Context) error {
 	var err error
-	if s.sandbox, err = sandbox.Start(ctx, sandbox.Options{Log: s.out, NoControllerManager: true}); err != nil {
+	if s.sandbox, err = sandbox.Start(ctx, sandbox.Options{Log: s.out, Apiservers: 1, NoControllerManager: true}); err != nil {
 		return err
 	}
 	s.postgres, err = postgres.Start(ctx, "", s.out)

@@ -20,12 +20,14 @@ progress() { # what total
       *' '*) printf '%s\n' "$line" >&2; continue ;; # an error
     esac
     n=$((n + 1))
-    if [ $((SECONDS - said)) -ge $every ] && [ $SECONDS -ge 2 ]; then
+    if [ "$priority" = 0 ] && [ $((SECONDS - said)) -ge $every ] && [ $SECONDS -ge 2 ]; then
       said=$SECONDS
       printf "%s: %d of %d packages, about %d min left   $end" "$1" "$n" "$2" $(((SECONDS * ($2 - n) / n + 59) / 60)) >&2
     fi
   done
 }
+
+priority=0 cores=${GOMAXPROCS:-$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)}
 
 # compile builds packages of a module into a folder; promtool is a tenth without Prometheus' service discoveries.
 compile() { # what folder-of-module target ldflags package...
@@ -35,7 +37,9 @@ compile() { # what folder-of-module target ldflags package...
   total=$(cd "$folder" && go list -deps -f '{{if .Stale}}x{{end}}' -tags remove_all_sd "$@" | grep -c x || true)
   if [ "$total" -gt 50 ]; then echo "building $what, once: $total packages" >&2; fi
   SECONDS=0
-  (cd "$folder" && go build -v -buildvcs=false -tags remove_all_sd -ldflags "$flags" -o "$target" "$@" 2>&1) | progress "$what" "$total"
+  # One single-threaded compiler per core is cheapest. Most finish below the memory limit, and so never collect garbage.
+  GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB nice -n $priority \
+    go -C "$folder" build -p "$cores" -v -tags remove_all_sd -ldflags "$flags" -o "$target" "$@" 2>&1 | progress "$what" "$total"
   if [ $SECONDS -ge 2 ]; then echo "built $what in ${SECONDS} s                                   " >&2; fi
 }
 
@@ -59,8 +63,8 @@ need() { # folder package...
     ln -sfn "cache/$name-$version" "bin/$name"
   done <<<"$listed"
   if [ ${#missing[@]} -eq 0 ]; then return; fi
-  local new=bin/cache/new-$$ i
-  mkdir -p "$new"
+  local new i
+  new=$(mktemp -d bin/cache/new-XXXXXX)
   compile "${names[*]}" "$folder" "$root/$new/" "$flags" "${missing[@]}"
   for i in "${!names[@]}"; do mv "$new/${files[i]}" "bin/cache/${names[i]}-${versions[i]}"; done
   rmdir "$new"
@@ -69,19 +73,26 @@ need() { # folder package...
 # shellcheck source=test/tools/prebuilt.sh
 . test/tools/prebuilt.sh
 
+programs=(./cmd/mintlog ./cmd/kubectl-credentials)
 kubernetes=(kube-apiserver kubectl)
 level=${1:-all}
 case $level in
-  demo) ;;
+  demo) programs+=(./test/demo) ;;
   test | all) kubernetes+=(kube-controller-manager) ;;
   cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
   *) echo "usage: $0 demo|test|all|cluster" >&2; exit 2 ;;
 esac
 
-# Downloads overlap with the compilation of mintlog.
+# Downloads overlap with the standard library, and VictoriaLogs builds at low priority whenever a core is idle.
 link_kubernetes "${kubernetes[@]}" &
-compile "mintlog and its kubectl plugin" . "$root/bin/" -s ./cmd/mintlog ./cmd/kubectl-credentials
+prebuilt=$!
+go list -deps "${programs[@]}" >/dev/null &
+compile "the standard library" . /dev/null -s net/http
 wait $!
+priority=19 need victorialogs tool &
+victorialogs=$!
+compile "mintlog and its kubectl plugin" . "$root/bin/" -s "${programs[@]}"
+wait $prebuilt
 
 servers=()
 for name in "${kubernetes[@]}"; do
@@ -97,10 +108,10 @@ case $level in
   *) servers+=(go.etcd.io/etcd/{server,etcdutl}/v3) ;; # a restore needs both at one version
 esac
 if [ ${#servers[@]} -gt 0 ]; then need servers "${servers[@]}"; fi
-need victorialogs tool
+wait $victorialogs
 if [ "$level" = demo ]; then exit; fi
 
-need nats tool
+need ../.. github.com/nats-io/nats-server/v2 # the version that mintlog embeds
 if [ "$level" = test ]; then exit; fi
 
 link_helm helm 4 || need helm tool
