@@ -31,6 +31,7 @@ type options struct {
 	applications int           // of the scenario of that name
 	events       int           // of the scenario verify
 	flood        time.Duration // how long the scenario of that name floods
+	profiles     string        // directory for CPU profiles; empty: none are taken
 }
 
 // A bencher holds what the scenarios share.

@@ -88,12 +88,12 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 		*into = append(*into, took)
 		return err
 	}
-	for n := range 2 * mintRounds {
+	round := func(n int) error {
 		into, credential := &minted, fmt.Sprintf("postgres-mint.u%d", n/2%mintAccounts)
 		if n%2 == 1 {
 			into, credential = &first, fmt.Sprintf("postgres-bench.u%d", n/2)
 		}
-		err := errors.Join(
+		return errors.Join(
 			note(into, func() error {
 				_, err := b.mintOnce(ctx, credential)
 				return err
@@ -109,9 +109,15 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 				return err
 			}),
 		)
-		if err != nil {
-			return nil, err
+	}
+	cpuUse, err := b.profile(ctx, "mint", func() (err error) {
+		for n := 0; n < 2*mintRounds && err == nil; n++ {
+			err = round(n)
 		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	beside := percentile(token, 50) + percentile(update, 50)
 	row := func(where string, took []time.Duration, goal string) figure {
@@ -124,6 +130,7 @@ func (b *bencher) mint(ctx context.Context) ([]figure, error) {
 	return []figure{
 		row(fmt.Sprintf("%d accounts in turn", mintAccounts), minted, "≤ 1.40"),
 		row(fmt.Sprintf("in an application of %d accounts", attributions), first, "within 10 % of the row above"),
+		cpuUse,
 	}, nil
 }
 

@@ -31,6 +31,10 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	}
 	defer func() { err = errors.Join(err, b.sandbox.Stop()) }()
 
+	histories, err := b.watchHistories(ctx)
+	if err != nil {
+		return nil, err
+	}
 	lasting := b.options.flood
 	flooding, stop := context.WithTimeout(ctx, lasting)
 	defer stop()
@@ -41,7 +45,14 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 		halfway.Store(int64(now))
 	})
 	defer half.Stop()
-	minted := b.mintBeside(ctx, flooding)
+	var minted *besides
+	cpuUse, err := b.profile(ctx, "flood", func() error {
+		minted = b.mintBeside(ctx, flooding, histories)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
 	resident, err := memory(all.PID(), "VmHWM")
 	if err != nil {
 		return nil, fmt.Errorf("mintlog did not survive the flood: %w", err)
@@ -58,10 +69,13 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; baseline: the mint request itself", len(minted.took)),
 			measured: ms(percentile(minted.took, 50)), beside: ms(percentile(minted.requests, 50)), ratio: "-", goal: "≤ 1 s"},
 		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: ms(percentile(minted.requests, 100)), ratio: "-", goal: "≤ 1 s"},
+		{what: "the same, only until a watch sees the history on the Secret, p50 and maximum",
+			measured: ms(percentile(minted.stored, 50)) + ", " + ms(percentile(minted.stored, 100)), beside: "-", ratio: "-", goal: "-"},
 		{what: fmt.Sprintf("the same, mints that are not attributed; baseline: those that were refused, of %d", minted.all),
 			measured: fmt.Sprint(minted.nameless), beside: fmt.Sprint(minted.refused), ratio: "-", goal: "0"},
 		{what: "the same, peak resident memory of mintlog all; baseline: the peak at half time", measured: mib(resident),
 			beside: mib(float64(halfway.Load())), ratio: ratio(resident, float64(halfway.Load())), goal: "< 1 GiB"},
+		cpuUse,
 	}, nil
 }
 
@@ -89,13 +103,14 @@ type besides struct {
 	mutex                  sync.Mutex
 	all, refused, nameless int
 	took                   []time.Duration // from the answer to the name in the view
+	stored                 []time.Duration // from the response to the history on the Secret
 	requests               []time.Duration // of the mints, which show how saturated kube-apiserver is
 	failures               error
 }
 
 // mintBeside has jane mint again and again until the flood is over, and waits until each mint is attributed, or has not
 // been for floodPatience.
-func (b *bencher) mintBeside(ctx, flooding context.Context) *besides {
+func (b *bencher) mintBeside(ctx, flooding context.Context, histories *written) *besides {
 	var m besides
 	var waiting sync.WaitGroup
 	ticker := time.NewTicker(floodMints)
@@ -118,8 +133,12 @@ func (b *bencher) mintBeside(ctx, flooding context.Context) *besides {
 				return
 			}
 			answered := time.Now()
+			select {
+			case <-histories.of(id):
+			case <-ctx.Done(): // reading the view reports it
+			}
 			m.mutex.Lock()
-			m.requests = append(m.requests, answered.Sub(began))
+			m.requests, m.stored = append(m.requests, answered.Sub(began)), append(m.stored, time.Since(answered))
 			m.mutex.Unlock()
 			if err := b.named(ctx, credential, id); err != nil {
 				m.note(&m.nameless, 0, err)

@@ -27,7 +27,8 @@ func main() {
 	var o options
 	flag.IntVar(&o.applications, "applications", 10_000, "how many applications the scenario of that name has; the goals are for 10,000")
 	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has; the goals are for a million")
-	flag.DurationVar(&o.flood, "flood", time.Minute, "how long the flood of the scenario of that name lasts")
+	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
+	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "bench: unexpected argument %q: select scenarios with -run\n", flag.Arg(0))

@@ -94,7 +94,6 @@ func (s *Sandbox) startAPIServer(ctx context.Context, number int) error {
 		"--service-account-signing-key-file=" + s.pki("service-accounts.key"),
 		"--service-cluster-ip-range=" + serviceAddresses,
 		"--authorization-mode=RBAC",
-		"--profiling=false",
 		"--audit-policy-file=" + s.path("audit-policy.yaml"),
 		"--audit-log-path=" + s.AuditLog(number),
 		"--audit-log-mode=blocking",
