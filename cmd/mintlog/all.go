@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	goruntime "runtime"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -97,6 +98,7 @@ func (f *allFlags) as(part string) *clusterFlags {
 }
 
 func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error) {
+	raiseThreads(goruntime.NumCPU())
 	s, err := f.where.make(ctx, p)
 	if err != nil {
 		return nil, err
