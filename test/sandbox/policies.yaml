@@ -326,7 +326,8 @@ spec:
   validations:
     - expression: >-
         variables.same || variables.breaksGlass || object.metadata.name == "mintlog-kinds" && request.userInfo.username == "system:serviceaccount:mintlog:accounts" ||
-        object.metadata.name == "mintlog-seals" && (request.userInfo.username == "system:serviceaccount:mintlog:projector" || oldObject == null && !has(object.data))
+        object.metadata.name == "mintlog-seals" && request.userInfo.username == "system:serviceaccount:mintlog:projector" ||
+        object.metadata.name != "mintlog-kinds" && oldObject == null && !has(object.data)
       message: "only the accounts controller may change the data of mintlog-kinds, and only the projector that of mintlog-seals"
       reason: Forbidden
   auditAnnotations:

@@ -294,7 +294,8 @@ spec:
   validations:
     - expression: >-
         variables.same || variables.breaksGlass || object.metadata.name == "mintlog-kinds" && request.userInfo.username == {{ $accounts }} ||
-        object.metadata.name == "mintlog-seals" && (request.userInfo.username == {{ $projector }} || oldObject == null && !has(object.data))
+        object.metadata.name == "mintlog-seals" && request.userInfo.username == {{ $projector }} ||
+        object.metadata.name != "mintlog-kinds" && oldObject == null && !has(object.data)
       message: "only the accounts controller may change the data of mintlog-kinds, and only the projector that of mintlog-seals"
       reason: Forbidden
   auditAnnotations:
