@@ -27,7 +27,7 @@ progress() { # what total
   done
 }
 
-priority=0 cores=${GOMAXPROCS:-$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)}
+priority=0 # of a build; one with a lower priority shows no progress
 
 # compile builds packages of a module into a folder; promtool is a tenth without Prometheus' service discoveries.
 compile() { # what folder-of-module target ldflags package...
@@ -38,8 +38,8 @@ compile() { # what folder-of-module target ldflags package...
   if [ "$total" -gt 50 ]; then echo "building $what, once: $total packages" >&2; fi
   SECONDS=0
   # One single-threaded compiler per core is cheapest. Most finish below the memory limit, and so never collect garbage.
-  GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB nice -n $priority \
-    go -C "$folder" build -p "$cores" -v -tags remove_all_sd -ldflags "$flags" -o "$target" "$@" 2>&1 | progress "$what" "$total"
+  nice -n $priority go -C "$folder" build -toolexec 'env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB' \
+    -v -tags remove_all_sd -ldflags "$flags" -o "$target" "$@" 2>&1 | progress "$what" "$total"
   if [ $SECONDS -ge 2 ]; then echo "built $what in ${SECONDS} s                                   " >&2; fi
 }
 
@@ -83,13 +83,13 @@ case $level in
   *) echo "usage: $0 demo|test|all|cluster" >&2; exit 2 ;;
 esac
 
-# Downloads overlap with the standard library, and VictoriaLogs builds at low priority whenever a core is idle.
+# Downloads overlap with the standard library, and VictoriaLogs builds at a lower priority, to fill idle cores.
 link_kubernetes "${kubernetes[@]}" &
 prebuilt=$!
 go list -deps "${programs[@]}" >/dev/null &
 compile "the standard library" . /dev/null -s net/http
 wait $!
-priority=19 need victorialogs tool &
+priority=5 need victorialogs tool &
 victorialogs=$!
 compile "mintlog and its kubectl plugin" . "$root/bin/" -s "${programs[@]}"
 wait $prebuilt
