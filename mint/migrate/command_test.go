@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/test/postgres"
 	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/wait"
 )
 
 // A scenario is one application, in a namespace of its own, that is migrated with the mintlog command.
@@ -192,7 +193,8 @@ func TestFinishRestoresAValueWithoutWhichTheUpgradeFails(t *testing.T) {
 	s.migrate(1, "finish", "--timeout=0") // ends after the removal, as an interrupted run would
 	s.migrate(1, "status")
 	assert.Contains(t, s.migrate(1, "finish"), "users.web.password was restored")
-	assert.Contains(t, s.migrate(0, "plan"), "mariadb-shop: ready")
+	// The failed upgrade's retry may still be queued, and helm-controller reports not ready while it reconciles.
+	wait.True(t, func() bool { return strings.Contains(s.migrate(0, "plan"), "mariadb-shop: ready") }, "the release is not ready")
 	assert.Equal(t, values, valuesOf(t, s.namespace, s.release))
 	assert.Equal(t, canary, string(s.legacy().Data["web"]))
 }

@@ -150,15 +150,16 @@ func users(names ...string) object {
 func admin() kubernetes.Interface { return cluster.Kubernetes(sandbox.ClusterAdmin, 0) }
 
 func releases(namespace string) dynamic.ResourceInterface {
-	return dynamic.NewForConfigOrDie(cluster.RESTConfig(sandbox.ClusterAdmin, 0)).Resource(sandbox.HelmReleases).Namespace(namespace)
+	config := cluster.RESTConfig(sandbox.ClusterAdmin, 0)
+	config.WarningHandler = rest.NoWarnings{} // about the name of Flux's finalizer
+	return dynamic.NewForConfigOrDie(config).Resource(sandbox.HelmReleases).Namespace(namespace)
 }
 
 // lay lays an application as it runs with an old chart, which keeps passwords in a Secret that tenants see.
 func lay(t *testing.T, namespace, kind, name string, values object, passwords map[string]string) string {
 	t.Helper()
-	release := keep(t, namespace, kind, name, passwords)
-	_, err := cluster.InstallRelease(t.Context(), namespace, kind, name, values)
-	require.NoError(t, err)
+	release := suspend(t, namespace, kind, name, values, passwords)
+	change(t, namespace, release, object{"spec": object{"suspend": false}})
 	deployed(t, namespace, release, "1.0.0")
 	return release
 }
@@ -182,16 +183,18 @@ func keep(t *testing.T, namespace, kind, name string, passwords map[string]strin
 }
 
 // suspend lays an application that Flux leaves alone, with passwords that no chart would make.
-func suspend(t *testing.T, namespace, kind, name string, values object, passwords map[string]string) {
+// If helm-controller had to add its finalizer, it would reconcile again 750 ms later, and be briefly not ready in mid-test.
+func suspend(t *testing.T, namespace, kind, name string, values object, passwords map[string]string) string {
 	t.Helper()
 	release := keep(t, namespace, kind, name, passwords)
 	_, err := releases(namespace).Create(t.Context(), &unstructured.Unstructured{Object: object{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": object{"name": release},
+		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": object{"name": release, "finalizers": []any{"finalizers.fluxcd.io"}},
 		"spec": object{"interval": "5m", "suspend": true, "chartRef": object{"kind": "ExternalArtifact", "name": "any"}},
 	}}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	_, err = cluster.InstallRelease(t.Context(), namespace, kind, name, values)
 	require.NoError(t, err)
+	return release
 }
 
 // deployed waits until an application runs as it is laid, with this version of its chart.
