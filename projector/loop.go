@@ -158,7 +158,7 @@ func (l *Loop) receive(ctx context.Context, queue *queue, m *stream.Message) {
 		l.ack(m)
 		return
 	}
-	if queue.settle > 0 && !sleep(ctx, queue.settle-l.clock.Since(m.Stored)) {
+	if queue.settle > 0 && !sleep(ctx, queue.settle-l.clock.Since(m.Stored)) || !queue.reserve(ctx) {
 		_ = m.NakWithDelay(0) // without it the message comes again by itself, later
 		return
 	}

@@ -2,10 +2,12 @@ package projector
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/mintlog/mintlog/store/ledger"
@@ -19,6 +21,10 @@ const (
 	maxWaitingAccounts = 200
 )
 
+// maxSettled bounds the messages in a queue that clients can flood. The consumer's limit on unacknowledged messages is not
+// enough: it stops counting a message once the stream has discarded it to make room.
+const maxSettled = 1000
+
 // A queue gathers the messages of one consumer by account, so that a burst on one account is folded once and no two
 // workers of it fold the same.
 type queue struct {
@@ -26,6 +32,7 @@ type queue struct {
 	workers  int
 	settle   time.Duration // how long after the stream took it a message is looked at
 	turns    workqueue.TypedRateLimitingInterface[target]
+	room     *semaphore.Weighted // one unit for each message held
 
 	mutex    sync.Mutex
 	messages map[target][]*stream.Message // not yet acknowledged, in the order they came
@@ -34,15 +41,23 @@ type queue struct {
 
 func newQueue(consumer stream.Consumer, workers int, settle time.Duration) *queue {
 	limiter := workqueue.NewTypedItemExponentialFailureRateLimiter[target](firstBackoff, lastBackoff)
+	capacity := int64(math.MaxInt64) // the stream of successful events discards nothing
+	if consumer.IsLate() {
+		capacity = maxSettled
+	}
 	return &queue{
 		consumer: consumer,
 		workers:  workers,
 		settle:   settle,
 		turns:    workqueue.NewTypedRateLimitingQueue(limiter),
+		room:     semaphore.NewWeighted(capacity),
 		messages: make(map[target][]*stream.Message),
 		waiting:  make(map[string]map[target]bool),
 	}
 }
+
+// reserve waits until the queue has room for one call to add. It reports false if ctx ended first.
+func (q *queue) reserve(ctx context.Context) bool { return q.room.Acquire(ctx, 1) == nil }
 
 // add takes a message in hand. Its account's turn comes after the delay, or before if something else wants it. An account
 // that may not be read yet has its turn already; what it need not keep any more is returned.
@@ -56,6 +71,7 @@ func (q *queue) add(t target, m *stream.Message, delay time.Duration) (surplus [
 	}
 	excess := max(0, len(q.messages[t])-maxWaitingEvents)
 	surplus, q.messages[t] = q.messages[t][:excess], slices.Clone(q.messages[t][excess:])
+	q.room.Release(int64(excess))
 	return surplus
 }
 
@@ -92,6 +108,7 @@ func (q *queue) release(t target, done []*stream.Message, waits bool) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	rest := slices.DeleteFunc(q.messages[t], func(m *stream.Message) bool { return released[m] })
+	q.room.Release(int64(len(q.messages[t]) - len(rest)))
 	q.messages[t] = rest
 	if len(rest) == 0 {
 		delete(q.messages, t)
