@@ -46,9 +46,13 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	})
 	defer half.Stop()
 	var minted *besides
-	cpuUse, err := b.profile(ctx, "flood", func() error {
-		minted = b.mintBeside(ctx, flooding, histories)
-		return nil
+	var plain []time.Duration
+	cpuUse, err := b.profile(ctx, "flood", func() (err error) {
+		var minting sync.WaitGroup
+		defer minting.Wait()
+		minting.Go(func() { minted = b.mintBeside(ctx, flooding, histories) })
+		plain, err = b.plainRequests(ctx, floodMints, flooding.Done())
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -64,11 +68,15 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 		fmt.Fprintln(os.Stderr, minted.failures)
 	}
 	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, for %s", lasting)
+	delay := func(what string, percent int) figure {
+		measured, baseline := percentile(minted.took, percent), percentile(plain, percent)
+		return figure{what, ms(measured), ms(baseline), ratio(measured, baseline), "≤ 1 s"}
+	}
 	return []figure{
 		{what: what, measured: perSecond(float64(sent.Load()) / lasting.Seconds()), beside: "-", ratio: "-", goal: "-"},
-		{what: fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; baseline: the mint request itself", len(minted.took)),
-			measured: ms(percentile(minted.took, 50)), beside: ms(percentile(minted.requests, 50)), ratio: "-", goal: "≤ 1 s"},
-		{what: "the same, maximum", measured: ms(percentile(minted.took, 100)), beside: ms(percentile(minted.requests, 100)), ratio: "-", goal: "≤ 1 s"},
+		delay(fmt.Sprintf("another tenant's attribution delay during the flood, p50 of %d; baseline: get, patch and get of an ordinary Secret", len(minted.took)), 50),
+		delay("the same, p99", 99),
+		delay("the same, maximum", 100),
 		{what: "the same, only until a watch sees the history on the Secret, p50 and maximum",
 			measured: ms(percentile(minted.stored, 50)) + ", " + ms(percentile(minted.stored, 100)), beside: "-", ratio: "-", goal: "-"},
 		{what: fmt.Sprintf("the same, mints that are not attributed; baseline: those that were refused, of %d", minted.all),
@@ -104,7 +112,6 @@ type besides struct {
 	all, refused, nameless int
 	took                   []time.Duration // from the answer to the name in the view
 	stored                 []time.Duration // from the response to the history on the Secret
-	requests               []time.Duration // of the mints, which show how saturated kube-apiserver is
 	failures               error
 }
 
@@ -126,7 +133,6 @@ func (b *bencher) mintBeside(ctx, flooding context.Context, histories *written) 
 		waiting.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, floodPatience)
 			defer cancel()
-			began := time.Now()
 			id, err := b.mintOnce(ctx, credential)
 			if err != nil {
 				m.note(&m.refused, 0, err)
@@ -138,7 +144,7 @@ func (b *bencher) mintBeside(ctx, flooding context.Context, histories *written) 
 			case <-ctx.Done(): // reading the view reports it
 			}
 			m.mutex.Lock()
-			m.requests, m.stored = append(m.requests, answered.Sub(began)), append(m.stored, time.Since(answered))
+			m.stored = append(m.stored, time.Since(answered))
 			m.mutex.Unlock()
 			if err := b.named(ctx, credential, id); err != nil {
 				m.note(&m.nameless, 0, err)
