@@ -53,7 +53,7 @@ release: ## build the release artifacts into build/release; SYSTEMS=linux/amd64 
 	go -C deploy/release run . $(SYSTEMS)
 
 sandbox: ## start the local servers and mintlog, and leave them running (.sandbox/env)
-	@./test/tools/build.sh test
+	@./test/tools/build.sh sandbox
 	@$(RUN) ./test/sandbox/up
 
 sandbox-down: ## stop the sandbox

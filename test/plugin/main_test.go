@@ -48,6 +48,10 @@ func install(ctx context.Context, s *sandbox.Sandbox) error {
 	if err != nil {
 		return err
 	}
+	// Pods need this ServiceAccount, and "make test" runs no controller that would create it.
+	if err := s.ApplyManifest(ctx, namespace, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}\n")); err != nil {
+		return err
+	}
 	if _, err := s.Serve(ctx); err != nil {
 		return err
 	}

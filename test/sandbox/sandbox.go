@@ -41,7 +41,8 @@ type Options struct {
 	Synced bool
 
 	// NoControllerManager starts no kube-controller-manager, so that none has to be built. ClusterRoles are aggregated once,
-	// at startup. Nothing collects garbage or deletes namespaces.
+	// at startup. Nothing collects garbage or deletes namespaces. "make test" sets it for every sandbox, through
+	// MINTLOG_NO_CONTROLLER_MANAGER.
 	NoControllerManager bool
 
 	ExtraAPIServerFlags []string // of every kube-apiserver, behind the sandbox's own: "--audit-webhook-config-file=…"
@@ -103,6 +104,9 @@ func Start(ctx context.Context, options Options) (*Sandbox, error) {
 func prepare(options Options) (*Sandbox, error) {
 	if options.Apiservers == 0 {
 		options.Apiservers = 2
+	}
+	if os.Getenv("MINTLOG_NO_CONTROLLER_MANAGER") != "" {
+		options.NoControllerManager = true
 	}
 	root, err := process.Root()
 	if err != nil {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh demo|test|all|cluster: puts mintlog and the programs that a make target runs into bin/. Each level includes
+# build.sh demo|test|sandbox|all|cluster: puts mintlog and the programs that a make target runs into bin/. Each level includes
 # the ones before it. Prebuilt programs are used where prebuilt.sh finds them; the rest is built from Go modules, once per
 # version, into bin/cache/. Run it through make, which sets the compiler flags that all builds share.
 set -euo pipefail
@@ -78,9 +78,10 @@ kubernetes=(kube-apiserver kubectl)
 level=${1:-all}
 case $level in
   demo) programs+=(./test/demo) ;;
-  test | all) kubernetes+=(kube-controller-manager) ;;
+  test) ;;
+  sandbox | all) kubernetes+=(kube-controller-manager) ;;
   cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
-  *) echo "usage: $0 demo|test|all|cluster" >&2; exit 2 ;;
+  *) echo "usage: $0 demo|test|sandbox|all|cluster" >&2; exit 2 ;;
 esac
 
 # Downloads overlap with the standard library, and VictoriaLogs builds at a lower priority, to fill idle cores.
@@ -104,7 +105,7 @@ for name in "${kubernetes[@]}"; do
   servers+=("k8s.io/kubernetes/cmd/$name")
 done
 case $level in
-  demo | test) link_etcd || servers+=(go.etcd.io/etcd/server/v3) ;;
+  demo | test | sandbox) link_etcd || servers+=(go.etcd.io/etcd/server/v3) ;;
   *) servers+=(go.etcd.io/etcd/{server,etcdutl}/v3) ;; # a restore needs both at one version
 esac
 if [ ${#servers[@]} -gt 0 ]; then need servers "${servers[@]}"; fi
@@ -112,7 +113,7 @@ wait $victorialogs
 if [ "$level" = demo ]; then exit; fi
 
 need ../.. github.com/nats-io/nats-server/v2 # the version that mintlog embeds
-if [ "$level" = test ]; then exit; fi
+if [ "$level" = test ] || [ "$level" = sandbox ]; then exit; fi
 
 link_helm helm 4 || need helm tool
 link_helm helm3 3 || need helm3 tool

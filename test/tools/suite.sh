@@ -25,7 +25,8 @@ case ${1:-} in
   main)
     # These mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
     echo "running the tests: the first result takes two to three minutes"
-    MINTLOG_NO_SYSTEM_PACKAGES=1 run -p 4 -skip "$expression" <<<"./store/stream ./test/e2e ./mint/controller ./store/archive $main"
+    export MINTLOG_NO_SYSTEM_PACKAGES=1 MINTLOG_NO_CONTROLLER_MANAGER=1
+    run -p 4 -skip "$expression" <<<"./store/stream ./test/e2e ./mint/controller ./store/archive $main"
     ;;
   extended)
     mixed=
