@@ -1,17 +1,22 @@
 # Run "make" to list the targets.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build tools test test-all test-cluster lint generate bench robustness demo release sandbox sandbox-down
+.PHONY: help env build tools test test-all test-cluster lint generate bench robustness demo release sandbox sandbox-down
 
 # Builds, tests and releases share these flags, so that each package is compiled once.
 export CGO_ENABLED := 0
-export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s
+# These libraries are large and mostly generated, and mintlog spends little time in them. They compile faster without inlining.
+NOT_INLINED := k8s.io sigs.k8s.io go.etcd.io go.opentelemetry.io google.golang.org github.com/google github.com/jackc
+export GOFLAGS := -buildvcs=false -trimpath -ldflags=-s -gcflags=all=-dwarf=false $(foreach path,$(NOT_INLINED),'-gcflags=$(path)/...=-dwarf=false -l')
 # The compiler is faster with fewer collections. Programs that are measured or left running get Go's default.
 export GOGC := 400
 RUN := go run -exec 'env -u GOGC'
 
 help: ## print this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
+env: ## print the compiler settings as a shell command
+	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
 
 build: ## build mintlog and kubectl-credentials into bin/
 	@mkdir -p bin
