@@ -84,14 +84,22 @@ case $level in
   *) echo "usage: $0 demo|test|sandbox|all|cluster" >&2; exit 2 ;;
 esac
 
-# Downloads overlap with the standard library, and VictoriaLogs builds at a lower priority, to fill idle cores.
+need_storage() {
+  need victorialogs tool
+  case $level in
+    demo | test | sandbox) link_etcd || need servers go.etcd.io/etcd/server/v3 ;;
+    *) need servers go.etcd.io/etcd/{server,etcdutl}/v3 ;; # a restore needs both at one version
+  esac
+}
+
+# Downloads overlap with the standard library. VictoriaLogs and etcd build at a lower priority, to fill idle cores.
 link_kubernetes "${kubernetes[@]}" &
 prebuilt=$!
 go list -deps "${programs[@]}" >/dev/null &
 compile "the standard library" . /dev/null -s net/http
 wait $!
-priority=5 need victorialogs tool &
-victorialogs=$!
+priority=10 need_storage &
+storage=$!
 compile "mintlog and its kubectl plugin" . "$root/bin/" -s "${programs[@]}"
 wait $prebuilt
 
@@ -104,12 +112,8 @@ for name in "${kubernetes[@]}"; do
   fi
   servers+=("k8s.io/kubernetes/cmd/$name")
 done
-case $level in
-  demo | test | sandbox) link_etcd || servers+=(go.etcd.io/etcd/server/v3) ;;
-  *) servers+=(go.etcd.io/etcd/{server,etcdutl}/v3) ;; # a restore needs both at one version
-esac
 if [ ${#servers[@]} -gt 0 ]; then need servers "${servers[@]}"; fi
-wait $victorialogs
+wait $storage
 if [ "$level" = demo ]; then exit; fi
 
 need ../.. github.com/nats-io/nats-server/v2 # the version that mintlog embeds
