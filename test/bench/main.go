@@ -26,7 +26,7 @@ func main() {
 	list := flag.Bool("list", false, "list the scenarios")
 	var o options
 	flag.IntVar(&o.applications, "applications", 10_000, "how many applications the scenario of that name has; the goals are for 10,000")
-	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has; the goals are for a million")
+	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
 	flag.Parse()
@@ -80,6 +80,7 @@ var scenarios = []scenario{
 	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"who", "mintlog who on a million events", (*bencher).who},
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
+	{"verifymillion", "the same with a million events", (*bencher).verifyMillion},
 	{"kms", "1,000 KMSSecrets in sync with a KMS", (*bencher).kms},
 	{"flood", "one tenant's flood of requests that time out, while another tenant mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},

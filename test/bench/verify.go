@@ -31,22 +31,30 @@ import (
 // mintsEach is how many mints an account has, each with its commit.
 const mintsEach = 5
 
-// verify archives what a stream holds, and checks it with the histories of its accounts. The Secrets are made here: what
-// kube-apiserver takes to list them is not measured.
 func (b *bencher) verify(ctx context.Context) ([]figure, error) {
-	logs, err := victorialogs.Run(ctx, b.path("verify-logs"), b.path("verify-logs.log"), "-memory.allowedBytes=1GiB")
+	return b.verifyEvents(ctx, "verify", b.options.events)
+}
+
+func (b *bencher) verifyMillion(ctx context.Context) ([]figure, error) {
+	return b.verifyEvents(ctx, "verifymillion", 1_000_000)
+}
+
+// verifyEvents archives what a stream holds, and checks it with the histories of its accounts. The Secrets are made here: what
+// kube-apiserver takes to list them is not measured.
+func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]figure, error) {
+	logs, err := victorialogs.Run(ctx, b.path(name+"-logs"), b.path(name+"-logs.log"), "-memory.allowedBytes=1GiB")
 	if err != nil {
 		return nil, err
 	}
 	defer logs.Kill()
-	s, err := stream.Open(ctx, stream.Options{Directory: b.path("verify-stream"), MaxBytes: 8 << 30, Log: slog.New(slog.DiscardHandler)})
+	s, err := stream.Open(ctx, stream.Options{Directory: b.path(name + "-stream"), MaxBytes: 8 << 30, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, err
 	}
 	defer s.Close() // a second time where all goes well
-	accounts := b.options.events / mintsEach / 2
+	accounts := events / mintsEach / 2
 	begin := time.Now().Add(-12 * time.Hour)
-	fmt.Fprintf(os.Stderr, "publishing %d events of %d accounts\n", b.options.events, accounts)
+	fmt.Fprintf(os.Stderr, "publishing %d events of %d accounts\n", events, accounts)
 	for account := 0; account < accounts; account += 100 {
 		var list []event.Event
 		for i := account; i < min(account+100, accounts); i++ {
@@ -60,7 +68,7 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	var rate float64
 	used := cpu()
-	if rate, err = b.archiveAll(ctx, archived, s, key); err != nil {
+	if rate, err = archiveAll(ctx, archived, s, key, events); err != nil {
 		return nil, err
 	}
 	archiving := cpu() - used
@@ -71,14 +79,14 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	took, resident, err := verifyAll(ctx, archived, begin, accounts, key.Public().(ed25519.PublicKey))
 	verifying := cpu() - used
 	onCore := func(cpu time.Duration) string {
-		return perSecond(float64(b.options.events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
+		return perSecond(float64(events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
 	}
-	size, memoryGoal := fmt.Sprintf("%d events and %d accounts", b.options.events, accounts), "≤ 128 MiB"
-	if b.options.events > 200_000 {
+	size, memoryGoal := fmt.Sprintf("%d events and %d accounts", events, accounts), "≤ 128 MiB"
+	if events > 200_000 {
 		memoryGoal = "≤ 512 MiB"
 	}
 	return []figure{
-		{fmt.Sprintf("archiving %d events: signed, stored and read back", b.options.events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
+		{fmt.Sprintf("archiving %d events: signed, stored and read back", events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
 		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ 2m for a million"},
 		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", memoryGoal},
 	}, err
@@ -130,14 +138,14 @@ func secretOf(begin time.Time, i int) *corev1.Secret {
 }
 
 // archiveAll returns how many rows a second are read back, from when the first are until all are.
-func (b *bencher) archiveAll(ctx context.Context, to *archive.Archive, s *stream.Stream, key ed25519.PrivateKey) (float64, error) {
+func archiveAll(ctx context.Context, to *archive.Archive, s *stream.Stream, key ed25519.PrivateKey, events int) (float64, error) {
 	ctx, stop := context.WithCancel(ctx)
 	registry := prometheus.NewRegistry()
 	archiver := archive.NewArchiver(archive.ArchiverOptions{Archive: to, Stream: s, Key: key, Log: slog.New(slog.DiscardHandler), Registerer: registry})
 	ended := make(chan error, 1)
 	go func() { ended <- archiver.Run(ctx) }()
 	defer func() { stop(); <-ended }()
-	return rateOf(ctx, float64(b.options.events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") }) // and a seal
+	return rateOf(ctx, float64(events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") }) // and a seal
 }
 
 func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, accounts int, key ed25519.PublicKey) (time.Duration, float64, error) {
