@@ -7,6 +7,7 @@ import (
 	goruntime "runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,8 @@ func (c *connection) open() (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.WarningHandler = warnings{c.terminal}
+	warned := &warnings{terminal: c.terminal}
+	config.WarningHandler = warned
 	config.UserAgent = fmt.Sprintf("kubectl-credentials/%s (%s/%s)", version.Number(), goruntime.GOOS, goruntime.GOARCH)
 	config.QPS = -1 // a command asks what it needs to; priority and fairness are the server's
 	if c.level >= tellRequests {
@@ -57,7 +59,7 @@ func (c *connection) open() (*client, error) {
 		return nil, other("", "preparing the connection: %w", err)
 	}
 	return &client{
-		typed: typed, rest: typed.RESTClient(), config: config, namespace: namespace,
+		typed: typed, rest: typed.RESTClient(), config: config, namespace: namespace, warnings: warned,
 		clusterFlags: suggest.Flags(c.flagSet, "cluster", "server", "user"),
 	}, nil
 }
@@ -99,11 +101,15 @@ func unreadable(kubeconfig error) *failure {
 	return other(hint, "reading the kubeconfig: %w", kubeconfig)
 }
 
-// warnings prints what the server puts into Warning headers.
-type warnings struct{ terminal terminal }
+// warnings prints and counts what the server puts into Warning headers.
+type warnings struct {
+	terminal terminal
+	count    atomic.Int64
+}
 
-func (w warnings) HandleWarningHeader(code int, _, text string) {
+func (w *warnings) HandleWarningHeader(code int, _, text string) {
 	if code == 299 && text != "" {
+		w.count.Add(1)
 		fmt.Fprintf(w.terminal.err, "Warning: %s\n", printable.Escape(text))
 	}
 }
@@ -135,6 +141,7 @@ type client struct {
 	config       *rest.Config
 	namespace    string
 	clusterFlags string
+	warnings     *warnings
 }
 
 // call describes a request for a credential, or for the list if the name is empty.

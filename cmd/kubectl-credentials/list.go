@@ -84,7 +84,7 @@ standard error.`,
 	flags.Var(&l.olderThan, "older-than", "List only passwords older than this, such as 90d, or of unknown age.")
 	flags.StringVar(&l.by, "by", "", "List only passwords that this user changed last, as themselves, as an impersonator or while impersonated.")
 	flags.StringVar(&l.sortBy, "sort-by", "", "Sort by age (oldest first), name or user.")
-	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace was forbidden.")
+	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace could not be checked.")
 	_ = cmd.RegisterFlagCompletionFunc("sort-by", cobra.FixedCompletions(sortKeys, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(listFormats, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -109,10 +109,10 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		accept = runtime.ContentTypeJSON
 	}
 	var pages []page
-	var forbidden int
+	var skipped int
 	var err error
 	if l.all {
-		pages, forbidden, err = c.listAll(ctx, t, l.selector, accept)
+		pages, skipped, err = c.listAll(ctx, t, l.selector, accept)
 	} else {
 		pages = []page{{namespace: c.namespace}}
 		pages[0].body, err = c.list(ctx, c.namespace, l.selector, accept)
@@ -139,8 +139,8 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		return err
 	case len(listed) > 0:
 		return &failure{err: fmt.Errorf("credentials listed: %d", len(listed)), code: exitListed}
-	case forbidden > 0:
-		return &failure{err: fmt.Errorf("namespaces that could not be checked: %d", forbidden), code: exitRefused}
+	case skipped > 0:
+		return &failure{err: fmt.Errorf("namespaces that could not be checked: %d", skipped), code: exitRefused}
 	}
 	return nil
 }

@@ -53,13 +53,13 @@ func (c *client) namespaces(ctx context.Context) ([]string, error) {
 }
 
 // listAll prefers the cluster-wide list. Servers before 0.3.0 reject it as a bad request. It also returns how many
-// namespaces were skipped as forbidden.
+// namespaces were skipped: those that are forbidden, or those that the server left out with a warning.
 func (c *client) listAll(ctx context.Context, t terminal, selector, accept string) ([]page, int, error) {
 	body, err := c.list(ctx, metav1.NamespaceAll, selector, accept)
 	if apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) || apierrors.IsNotFound(err) {
 		return c.listEach(ctx, t, selector, accept)
 	}
-	return []page{{body: body}}, 0, err
+	return []page{{body: body}}, int(c.warnings.count.Load()), err
 }
 
 // listEach lists every namespace that the caller may see. Those in which it may not list credentials, and those that are

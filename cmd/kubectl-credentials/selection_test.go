@@ -97,6 +97,20 @@ func TestListSelection(t *testing.T) {
 		assert.Equal(t, exitListed, run(t, "-A --by jane --exit-code").code)
 		assert.Regexp(t, `tenant-acme +written`, run(t, "-A --by eve").out)
 	})
+	t.Run("a namespace that the server skips does not pass", func(t *testing.T) {
+		everywhere := "GET " + strings.Replace(collection, "/namespaces/tenant-acme", "", 1)
+		s.answers[everywhere] = s.answers["GET "+collection]
+		assert.Equal(t, exitOK, run(t, "-A --by jan --exit-code").code)
+		s.answers[everywhere] = func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Add("Warning", `299 - "namespace other is not listed: its RoleBinding does not authorize the mint server"`)
+			s.answers["GET "+collection](w, r)
+		}
+		r := run(t, "-A --by jan --exit-code")
+		assert.Equal(t, exitRefused, r.code)
+		assert.Contains(t, r.err, "namespace other is not listed")
+		assert.Equal(t, exitListed, run(t, "-A --by jane --exit-code").code)
+		assert.Equal(t, exitOK, run(t, "-A --by jan").code)
+	})
 }
 
 func TestRevokeIfOlder(t *testing.T) {
