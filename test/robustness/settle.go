@@ -62,12 +62,15 @@ func (h *house) settle(ctx context.Context, r *Record, patience time.Duration) V
 	end := time.Now().Add(patience)
 	r.Faults = h.since(r.Began)
 	pause(ctx, r.rest())
-	v := Verdict{Missing: []string{"nothing could be seen"}}
-	for ctx.Err() == nil {
-		if err := h.look(ctx, r); err == nil {
-			v = Check(*r)
-		} else {
+	v := Verdict{Missing: []string{"the run was interrupted before it was checked"}}
+	for checked := false; ctx.Err() == nil; {
+		switch err := h.look(ctx, r); {
+		case err == nil:
+			v, checked = Check(*r), true
+		case checked:
 			v.Who = whoCount{}
+		default:
+			v.Missing = []string{"the results could not be read: " + err.Error()}
 		}
 		over := time.Now().After(end)
 		if len(v.Wrong)+len(v.Missing) == 0 && (v.Pending == 0 || over) {
