@@ -49,7 +49,7 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 		}
 	}
 	l.metrics.folds.Inc()
-	if patched, err := l.store(ctx, secret, Fold(a, events, l.own), directwrites.Encode(a.directWrites(events, l.own))); !patched {
+	if patched, err := l.store(ctx, secret, Fold(a, l.withoutContested(a, events, fresh), l.own), directwrites.Encode(a.directWrites(events, l.own))); !patched {
 		return err
 	}
 	l.metrics.patches.Inc()

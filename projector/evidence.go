@@ -25,6 +25,7 @@ const (
 	// maxAuditIDBytes is more than an audit id has that the mint server takes, which is a UUID.
 	maxAuditIDBytes = 64
 
+	maxCandidates  = 2                   // requests that are kept for one entry, enough for a Conflict finding
 	maxUncommitted = 5                   // successes without an entry that are kept and reported, the newest ones
 	maxOutOfBand   = findings.MaxWriters // likewise writes by others
 )
@@ -156,7 +157,7 @@ func (a Account) evidence(events []event.Event, own []string) []event.Event {
 
 // candidates are the requests that an entry may be, of those that stand closest to it: one for each who made them, the
 // one that says most, and two at most. Where none was answered with success, one of which only the reception is known may
-// be it as well. Until the end of one is known, others is one that another user began like it, if there is any.
+// be it as well, and others are the RequestReceived events of other users: enough to include one that made none of the requests.
 func (a Account) candidates(entry ledger.Entry, events []event.Event) (closest relation, requests, others []event.Event) {
 	related := make(map[relation][]event.Event)
 	for _, e := range events {
@@ -164,15 +165,16 @@ func (a Account) candidates(entry ledger.Entry, events []event.Event) (closest r
 			closest, related[r] = max(closest, r), append(related[r], e)
 		}
 	}
-	if closest < matching {
-		others = byActor(related[another], 1)
+	succeeded := slices.ContainsFunc(related[matching], isSuccess)
+	if !succeeded {
+		others = byActor(related[another], maxCandidates+1)
 	}
 	delete(related, another)
 	requests = related[closest]
-	if closest == matching && !slices.ContainsFunc(requests, isSuccess) {
+	if closest == matching && !succeeded {
 		requests = slices.Concat(requests, related[begun])
 	}
-	return closest, byActor(requests, 2), others
+	return closest, byActor(requests, maxCandidates), others
 }
 
 // byActor is the request that says most of each who made one, of so many.

@@ -150,6 +150,7 @@ func (l *Loop) receive(ctx context.Context, queue *queue, m *stream.Message) {
 		l.ack(m)
 		return
 	}
+	reduced.Source = m.Event.Source
 	m.Event = reduced
 	t := targetOf(reduced)
 	if _, isRequest := reduced.Operation(); !isRequest && !reduced.IsWrite() { // of a KMS
