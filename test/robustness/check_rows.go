@@ -50,6 +50,6 @@ func (c *check) ledgerHas(row map[string]string) bool {
 // stream lost the chain that makes an earlier key's seals trusted.
 func (r *Record) underivable(received time.Time) bool {
 	return slices.ContainsFunc(r.Faults, func(f Suffered) bool {
-		return received.Before(f.DataReplaced) || received.Before(f.Ended) && (f.Kind == lose || f.Kind == loseAndReplay || f.Kind == reinstall)
+		return received.Before(f.DataReplaced) || received.Before(f.Ended) && (f.Kind == lose || f.Kind == reinstall)
 	})
 }

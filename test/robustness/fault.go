@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,11 +39,9 @@ const (
 // suffer does a fault to its end, and remembers it. What it leaves down is started by tend. Most faults may fail because of
 // another, but a recovery procedure must succeed.
 func (h *house) suffer(ctx context.Context, f Suffered) error {
+	h.record(func() { h.faults = append(h.faults, &f) })
 	err := h.do(ctx, &f)
-	f.Ended = time.Now()
-	h.mutex.Lock()
-	h.faults = append(h.faults, f)
-	h.mutex.Unlock()
+	h.record(func() { f.Ended = time.Now() })
 	if f.Kind == kill || f.Kind == reinstall {
 		ctx, cancel := context.WithTimeout(ctx, clientPatience)
 		defer cancel()
@@ -57,11 +56,25 @@ func (h *house) suffer(ctx context.Context, f Suffered) error {
 // starting is how long a kube-apiserver that was killed may refuse whom it should not.
 const starting = 10 * time.Second
 
-// since are the faults of all runs that can be felt after a time.
-func (h *house) since(t time.Time) []Suffered {
+// record changes the list of faults, or one of them.
+func (h *house) record(change func()) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
-	return slices.DeleteFunc(slices.Clone(h.faults), func(f Suffered) bool { return f.Ended.Add(starting).Before(t) })
+	change()
+}
+
+// since returns the faults of all runs that can have an effect after a time. One that is still in progress ends now: a
+// recovery can take longer than the runs whose data it has lost.
+func (h *house) since(t time.Time) (faults []Suffered) {
+	h.mutex.Lock()
+	defer h.mutex.Unlock()
+	for _, recorded := range h.faults {
+		f := *recorded
+		if f.Ended = cmp.Or(f.Ended, time.Now()); !f.Ended.Add(starting).Before(t) {
+			faults = append(faults, f)
+		}
+	}
+	return faults
 }
 
 func (h *house) do(ctx context.Context, f *Suffered) error {

@@ -35,7 +35,7 @@ type house struct {
 	leave     func()   // has nobody start what ends any more
 
 	mutex  sync.Mutex
-	faults []Suffered          // of all runs
+	faults []*Suffered         // of all runs
 	keys   []ed25519.PublicKey // all that the archiver has had
 
 	past         []Answer   // backdated changes, oldest first

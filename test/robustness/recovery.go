@@ -61,7 +61,8 @@ func (h *house) replaceArchive(ctx context.Context, f *Suffered, restore ...func
 	h.archiveChange.Lock()
 	defer h.archiveChange.Unlock()
 	remove := func() error {
-		f.DataReplaced, h.wasReplaced, h.wasEmptied = time.Now(), true, h.wasEmptied || f.Kind == empty
+		h.record(func() { f.DataReplaced = time.Now() })
+		h.wasReplaced, h.wasEmptied = true, h.wasEmptied || f.Kind == empty
 		return os.RemoveAll(h.archiveData())
 	}
 	if err := h.restart(ctx, victoriaLogs, 0, append([]func() error{remove}, restore...)...); err != nil {

@@ -36,9 +36,8 @@ func TestCoverageAfterRetentionReplayAndRestore(t *testing.T) {
 	}
 	require.Equal(t, whoCount{FromArchive: 12}, h.settle(ctx, restored, 2*time.Minute).Who)
 	require.NoError(t, h.awaitArchiver(ctx))
+	h.faults = append(h.faults, &restore) // it stays in progress, as a slow recovery does
 	require.NoError(t, h.replaceArchive(ctx, &restore, backup))
-	restore.Ended = time.Now()
-	h.faults = append(h.faults, restore)
 	assert.Equal(t, Verdict{Checked: 12, Who: whoCount{FromHistory: 10, NotCovered: 2}}, h.settle(ctx, restored, 2*time.Minute))
 
 	found := newTable()
