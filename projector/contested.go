@@ -31,10 +31,12 @@ func (l *Loop) contested(a Account, entry ledger.Entry, evidence []event.Event) 
 		if slices.ContainsFunc(requests, func(e event.Event) bool { return e.User.Username == other.User.Username }) {
 			return false
 		}
+		began := other.RequestReceivedTimestamp
 		// This ends before the RequestReceived event settles, by a margin that allows for clock skew.
-		running := l.clock.Since(other.RequestReceivedTimestamp) < l.intents.settle-l.unanswered.settle
+		running := l.clock.Since(began) < l.intents.settle-l.unanswered.settle
 		return running || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool {
-			return g.Source == gap.Projector && g.Open() && g.Explains(entry.At)
+			from, until := g.Window() // a replay of the gap brings these events again
+			return g.Source == gap.Projector && g.Open() && !began.Before(from) && !began.After(until)
 		})
 	})
 }

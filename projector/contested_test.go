@@ -38,9 +38,8 @@ func TestContestedRequest(t *testing.T) {
 		require.Len(t, s.account.history().Findings, 1)
 		assert.Equal(t, history.FindingConflict, s.account.history().Findings[0].Type)
 	}
-	lose := func(t *testing.T, s scene) {
-		now := time.Now()
-		require.NoError(t, s.stream.RecordGap(t.Context(), gap.Gap{Source: gap.Projector, From: now.Add(-time.Minute), Until: now, FoundAt: now}))
+	lose := func(t *testing.T, s scene, until time.Time) {
+		require.NoError(t, s.stream.RecordGap(t.Context(), gap.Gap{Source: gap.Projector, From: until.Add(-time.Minute), Until: until, FoundAt: until}))
 	}
 	replay := func(s scene, e event.Event) {
 		e.Source = replayed.Source
@@ -71,16 +70,23 @@ func TestContestedRequest(t *testing.T) {
 	})
 	t.Run("nobody is named while the projector has lost events", func(t *testing.T) {
 		s := setUp(t, time.Second)
-		lose(t, s)
+		lose(t, s, time.Now())
 		s.publish(s.reception, s.timedOut)
 		s.drained()
 		assert.Empty(t, s.account.names())
 		replay(s, s.success)
 		requireConflict(t, s)
 	})
+	t.Run("a gap that ended before the requests delays nothing, because its replay would not bring them", func(t *testing.T) {
+		s := setUp(t, time.Second)
+		lose(t, s, s.timedOut.RequestReceivedTimestamp.Add(-time.Second))
+		s.publish(s.reception, s.timedOut)
+		s.drained()
+		assert.Equal(t, []string{"jane?"}, s.account.names())
+	})
 	t.Run("a replay without the other request settles it", func(t *testing.T) {
 		s := setUp(t, time.Second)
-		lose(t, s)
+		lose(t, s, time.Now())
 		s.publish(s.reception, s.timedOut)
 		s.drained()
 		replay(s, s.timedOut)

@@ -375,6 +375,24 @@ func TestProjectorBehind(t *testing.T) {
 	})
 }
 
+func TestContestedEntryWithoutAName(t *testing.T) {
+	// The history lacks an older mint. Its request ended with the code, and the user sent its audit ID too.
+	archiveWith := func(code int, user string) func(*world) {
+		return func(w *world) {
+			events := w.mint(0)
+			events[2].ResponseStatus = &event.ResponseStatus{Code: code}
+			other := events[0]
+			other.User.Username, other.RequestReceivedTimestamp = user, other.RequestReceivedTimestamp.Add(time.Millisecond)
+			w.archive(append(events, auditlog.Received(other)), w.projectedMint(1))
+		}
+	}
+	checkCauses(t, []causeCase{
+		{"it timed out", "Inconclusive account:ProjectorBehind", archiveWith(504, "ivan")},
+		{"it succeeded", "Tampered account:differs", archiveWith(201, "ivan")},
+		{"no other user sent its audit ID", "Tampered account:differs", archiveWith(504, "jane")},
+	})
+}
+
 func TestUnsignedRowsDecideNothing(t *testing.T) {
 	otherKey := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	invented := []event.Event{auditlog.Mint(hoursLater(2), 77)}

@@ -193,7 +193,28 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	if c.rebuild(slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return e.StageTimestamp.After(lastWrite) }), since) == nil {
 		return ReasonProjectorBehind
 	}
+	if rest := c.withoutContested(events); len(rest) < len(events) && c.explain(rest) != "" {
+		return ReasonProjectorBehind
+	}
 	return ""
+}
+
+// withoutContested leaves out the requests of the unnamed entries for which the projector may be waiting: several users
+// sent the audit ID, and none of them got a successful response.
+func (c *comparison) withoutContested(events []event.Event) []event.Event {
+	for _, entry := range c.ledger.Entries {
+		isRequest := func(e event.Event) bool { return e.AuditID == entry.AuditID && !e.IsWrite() }
+		users, succeeded := map[string]bool{}, false
+		for _, e := range events {
+			if isRequest(e) {
+				users[e.User.Username], succeeded = true, succeeded || e.Eligible() && e.Outcome() == event.Succeeded
+			}
+		}
+		if len(users) > 1 && !succeeded && c.caller(entry) == "" {
+			events = slices.DeleteFunc(slices.Clone(events), isRequest)
+		}
+	}
+	return events
 }
 
 func (c *comparison) isWritten(when func(time.Time) bool) bool {
