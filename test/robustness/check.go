@@ -305,7 +305,7 @@ func (c *check) archive() {
 				continue
 			}
 			knows := c.knows(askers, e)
-			if effect == attribution.EffectDone && !knows {
+			if effect == attribution.EffectDone && !knows && !c.wasCommitted(entry.Operation, e) {
 				c.wrong("%s: the archive has it by %q, acting as %q, and it was %s", c.of(entry), e.User.Username, e.EffectiveUser(), names(askers))
 			}
 			// Where mintlog was killed while it wrote, no answer proves anything.
@@ -319,6 +319,16 @@ func (c *check) archive() {
 			c.missing("%s: the archive does not know who did it", c.of(entry))
 		}
 	}
+}
+
+// wasCommitted reports whether any version of the ledger has the operation of an event. After a Secret is restored, an
+// audit ID that it no longer has can be committed a second time.
+func (c *check) wasCommitted(operation ledger.Operation, e event.Event) bool {
+	return slices.ContainsFunc(c.Versions, func(v Version) bool {
+		return slices.ContainsFunc(v.Ledger.Entries, func(entry ledger.Entry) bool {
+			return entry.AuditID == e.AuditID && entry.Operation == operation && c.knows(c.askers(entry), e)
+		})
+	})
 }
 
 // knows reports whether an event names one of the askers. At its reception a request names who logged in alone.

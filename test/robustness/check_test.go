@@ -162,3 +162,23 @@ func TestPanelThatNamesTheWrongCallerIsFound(t *testing.T) {
 		credential + ": the panel shows 2 Mints by jane, who made at most 1",
 	}, Check(*r).Missing)
 }
+
+func TestAuditIDCommittedAgainAfterRestore(t *testing.T) {
+	// Jane mints, the Secret is restored, and root mints as jane with the same audit ID.
+	restored := func(t *testing.T) (r *Record, reverted []Version) {
+		before, r := settled(t, byJane), settled(t, asJane)
+		require.Equal(t, before.Answers[0].AuditID, r.Answers[0].AuditID)
+		a := &r.Accounts[0]
+		r.Answers, a.Changes, a.Panel = append(r.Answers, before.Answers...), append(a.Changes, before.Accounts[0].Changes...), append(a.Panel, before.Accounts[0].Panel...)
+		return r, before.Accounts[0].Versions
+	}
+	t.Run("the archive may have both", func(t *testing.T) {
+		r, reverted := restored(t)
+		r.Accounts[0].Versions = append(reverted, r.Accounts[0].Versions...)
+		assert.Empty(t, Check(*r).Wrong)
+	})
+	t.Run("not one that no ledger had", func(t *testing.T) {
+		r, _ := restored(t)
+		assert.Contains(t, strings.Join(Check(*r).Wrong, "\n"), `the archive has it by "jane"`)
+	})
+}
