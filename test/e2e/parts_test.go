@@ -123,18 +123,30 @@ func TestAfterKillsUnderTrafficEveryHistoryIsExactAndTheArchiveAloneRebuildsIt(t
 		}
 	}()
 	who := map[string][2]string{} // by audit id
-	for n, over := 0, false; !over; n++ {
+	mint := func(n int) {
 		c := []call{{Person: "jane"}, {Person: "root"}, {Person: "root", As: "jane"}}[n%3]
 		c.Server, c.Path, c.AuditID = n%2, credentials[n%len(credentials)]+"/mint", uuid.NewString()
 		if who[c.AuditID] = [2]string{c.Person, ""}; c.As != "" {
 			who[c.AuditID] = [2]string{c.As, c.Person}
 		}
 		_, _ = h.Do(t.Context(), c) // whether it was answered does not matter: the ledger says what was done
+	}
+	for n, over := 0, false; !over; n++ {
+		mint(n)
 		select {
 		case <-killed:
 			over = true
 		case <-time.After(100 * time.Millisecond):
 		}
+	}
+	for n, credential := range credentials { // on a busy machine, all of an account's mints can fall into the kills
+		wait.True(t, func() bool {
+			if !h.ledger(t, credential).Newest().Operation.ByPlatform() {
+				return true
+			}
+			mint(n)
+			return false
+		})
 	}
 	before := map[string]string{}
 	lend(func() { // what was in killed hands comes again after a minute
