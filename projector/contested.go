@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -14,7 +15,7 @@ import (
 // request again.
 func (l *Loop) withoutContested(a Account, evidence, fresh []event.Event) []event.Event {
 	for _, entry := range a.Ledger.Entries {
-		related := func(e event.Event) bool { return a.relate(entry, e) != unrelated }
+		related := func(e event.Event) bool { return match.Relate(a.Ledger, entry, e) != match.Unrelated }
 		wasReplayed := slices.ContainsFunc(fresh, func(e event.Event) bool { return e.Source == replayed.Source && related(e) })
 		if !wasReplayed && l.contested(a, entry, evidence) {
 			evidence = slices.DeleteFunc(slices.Clone(evidence), related)
@@ -23,15 +24,10 @@ func (l *Loop) withoutContested(a Account, evidence, fresh []event.Event) []even
 	return evidence
 }
 
-// contested reports whether only requests without a response match an entry, while another user began a request with
-// the same audit ID whose final event can still arrive. That user may have made the change by impersonating the caller.
+// contested reports whether the final event of a rival request for an entry can still arrive.
 func (l *Loop) contested(a Account, entry ledger.Entry, evidence []event.Event) bool {
-	closest, requests, others := a.candidates(entry, evidence)
-	return closest == matching && slices.ContainsFunc(others, func(other event.Event) bool {
-		if slices.ContainsFunc(requests, func(e event.Event) bool { return e.User.Username == other.User.Username }) {
-			return false
-		}
-		began := other.RequestReceivedTimestamp
+	return slices.ContainsFunc(match.Rivals(a.Ledger, entry, evidence), func(rival event.Event) bool {
+		began := rival.RequestReceivedTimestamp
 		// This ends before the RequestReceived event settles, by a margin that allows for clock skew.
 		running := l.clock.Since(began) < l.intents.settle-l.unanswered.settle
 		return running || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool {

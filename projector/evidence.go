@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/findings"
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -25,7 +26,6 @@ const (
 	// maxAuditIDBytes is more than an audit id has that the mint server takes, which is a UUID.
 	maxAuditIDBytes = 64
 
-	maxCandidates  = 2                   // requests that are kept for one entry, enough for a Conflict finding
 	maxUncommitted = 5                   // successes without an entry that are kept and reported, the newest ones
 	maxOutOfBand   = findings.MaxWriters // likewise writes by others
 )
@@ -149,41 +149,10 @@ func decode(value []byte) ([]event.Event, error) {
 func (a Account) evidence(events []event.Event, own []string) []event.Event {
 	kept := append(a.outOfBand(events, own), a.uncommitted(events)...)
 	for _, entry := range a.Ledger.Entries {
-		_, requests, others := a.candidates(entry, events)
+		_, requests, others := match.Candidates(a.Ledger, entry, events)
 		kept = slices.Concat(kept, requests, others, a.commits(entry, events, own))
 	}
 	return append(kept, a.confirmedWrites(events, own)...)
-}
-
-// candidates are the requests that an entry may be, of those that stand closest to it: one for each who made them, the
-// one that says most, and two at most. Where none was answered with success, one of which only the reception is known may
-// be it as well, and others are the RequestReceived events of other users: enough to include one that made none of the requests.
-func (a Account) candidates(entry ledger.Entry, events []event.Event) (closest relation, requests, others []event.Event) {
-	related := make(map[relation][]event.Event)
-	for _, e := range events {
-		if r := a.relate(entry, e); r != unrelated {
-			closest, related[r] = max(closest, r), append(related[r], e)
-		}
-	}
-	succeeded := slices.ContainsFunc(related[matching], isSuccess)
-	if !succeeded {
-		others = byActor(related[another], maxCandidates+1)
-	}
-	delete(related, another)
-	requests = related[closest]
-	if closest == matching && !succeeded {
-		requests = slices.Concat(requests, related[begun])
-	}
-	return closest, byActor(requests, maxCandidates), others
-}
-
-// byActor is the request that says most of each who made one, of so many.
-func byActor(requests []event.Event, most int) []event.Event {
-	slices.SortStableFunc(requests, func(a, b event.Event) int {
-		return cmp.Or(cmp.Compare(actor(a), actor(b)), cmp.Compare(b.Outcome(), a.Outcome()))
-	})
-	requests = slices.CompactFunc(requests, func(a, b event.Event) bool { return actor(a) == actor(b) })
-	return requests[:min(len(requests), most)]
 }
 
 // uncommitted are requests that were answered with success after the oldest entry, and that the ledger does not have.
@@ -217,8 +186,8 @@ func (a Account) outOfBand(events []event.Event, own []string) []event.Event {
 		return a.isDirectWrite(e, own) && attribution.CouldFollow(&e, a.Ledger.Newest().At)
 	})
 	writes = slices.DeleteFunc(writes, func(e event.Event) bool {
-		again := seen[actor(e)]
-		seen[actor(e)] = true
+		again := seen[match.Actor(e)]
+		seen[match.Actor(e)] = true
 		return again
 	})
 	return writes[:min(len(writes), maxOutOfBand)]

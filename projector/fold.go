@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/internal/findings"
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -55,54 +56,20 @@ func Fold(account Account, events []event.Event, own []string) history.History {
 	return folded
 }
 
-// A relation is how an event stands to an entry of the ledger, from least to most.
-type relation int
-
-const (
-	unrelated relation = iota
-	another            // all agrees, and whether this user acted for the caller is not known
-	skewed             // all agrees but the time
-	differing          // all agrees but the user
-	begun              // all agrees, and whom the request ran as in the end is not known
-	matching
-)
-
-// relate compares a readable event with an entry.
-func (a Account) relate(entry ledger.Entry, e event.Event) relation {
-	if operation, ok := e.Operation(); !ok || operation != entry.Operation || e.AuditID != entry.AuditID {
-		return unrelated
-	}
-	reception := e.Stage == event.RequestReceived
-	apart := !attribution.CouldCommitAt(&e, entry.At)
-	switch isCaller := a.Ledger.Confirms(entry, e.EffectiveUser()); {
-	case !isCaller && reception && apart:
-		return unrelated
-	case !isCaller && reception:
-		return another
-	case !isCaller:
-		return differing
-	case apart:
-		return skewed
-	case reception:
-		return begun
-	}
-	return matching
-}
-
 // attribute says who asked for an entry, or why nobody is named, if events say anything of it.
 func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.Entry, []history.Finding) {
 	finding := func(t history.FindingType, message string) []history.Finding {
 		return []history.Finding{{Type: t, Revision: entry.Revision, Message: message}}
 	}
-	relation, requests, others := a.candidates(entry, events)
+	relation, requests, others := match.Candidates(a.Ledger, entry, events)
 	switch relation {
-	case unrelated, another:
+	case match.Unrelated, match.OtherReceived:
 		return a.before(entry)
-	case skewed:
+	case match.Skewed:
 		return nil, finding(history.FindingSkewed, history.SkewedMessage)
-	case differing:
+	case match.OtherUser:
 		return nil, finding(history.FindingMismatch, history.MismatchMessage)
-	case begun:
+	case match.CallerReceived:
 		// The end of the request is missing. Where others began one like it, or more is missing, it may be another's.
 		if len(others) > 0 || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool { return g.Open() && g.Explains(entry.At) }) {
 			return nil, nil
@@ -118,7 +85,7 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 		return []history.Entry{attributed}, nil
 	}
 	conflict := finding(history.FindingConflict, fmt.Sprintf("The audit log has two requests that could be this operation: by %s, and by %s. "+
-		history.ConflictAdvice, actor(first), actor(requests[1])))
+		history.ConflictAdvice, match.Actor(first), match.Actor(requests[1])))
 	if attributed.By != requests[1].EffectiveUser() { // by outer white space
 		return nil, conflict
 	}
@@ -135,14 +102,6 @@ func (a Account) before(entry ledger.Entry) ([]history.Entry, []history.Finding)
 		return f.Type != history.FindingConflict || f.Revision != entry.Revision
 	})
 	return a.Before.Entries[i : i+1], conflicts
-}
-
-// actor tells who made a request from all others.
-func actor(e event.Event) string {
-	if name := attribution.Impersonator(&e); name != "" {
-		return fmt.Sprintf("%q on behalf of %q", name, e.EffectiveUser())
-	}
-	return fmt.Sprintf("%q", e.EffectiveUser())
 }
 
 // restored reports that the newest entry of which the log has the commit was committed to another Secret, of another

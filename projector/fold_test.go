@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
@@ -276,16 +277,16 @@ func TestWithoutEvidenceWhatTheLedgerConfirmsStays(t *testing.T) {
 }
 
 func TestARequestFitsNoEntryThatItCanNoLongerHaveWritten(t *testing.T) {
-	for e, fits := range map[*event.Event]relation{
-		new(request(1, "jane", answered(503), between(1, -70*time.Second, -15*time.Second))): matching,
-		new(request(1, "jane", received, between(1, -75*time.Second, 0))):                    begun,
+	for e, fits := range map[*event.Event]match.Relation{
+		new(request(1, "jane", answered(503), between(1, -70*time.Second, -15*time.Second))): match.Exact,
+		new(request(1, "jane", received, between(1, -75*time.Second, 0))):                    match.CallerReceived,
 	} {
 		e := *e
 		a := account("jane")
 		entry := a.Ledger.Newest()
-		require.Equal(t, fits, a.relate(entry, e))
+		require.Equal(t, fits, match.Relate(a.Ledger, entry, e))
 		entry.At = entry.At.Add(time.Microsecond)
-		require.Equal(t, skewed, a.relate(entry, e))
+		require.Equal(t, match.Skewed, match.Relate(a.Ledger, entry, e))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
@@ -86,7 +87,7 @@ func worthParking(events []event.Event, own []string) []event.Event {
 	writers := map[string]bool{}
 	writes := newest(len(events), events, func(e event.Event) bool { return e.IsWrite() && !isOwn(e, own) })
 	writes = slices.DeleteFunc(writes, func(e event.Event) bool {
-		writer := actor(e) + fmt.Sprint(e.Annotations) // they tell a password change from a label change
+		writer := match.Actor(e) + fmt.Sprint(e.Annotations) // they tell a password change from a label change
 		repeated := writers[writer]
 		writers[writer] = true
 		return repeated
