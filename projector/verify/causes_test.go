@@ -376,20 +376,42 @@ func TestProjectorBehind(t *testing.T) {
 }
 
 func TestContestedEntryWithoutAName(t *testing.T) {
-	// The history lacks an older mint. Its request ended with the code, and the user sent its audit ID too.
-	archiveWith := func(code int, user string) func(*world) {
+	// In each case the history lacks jane's older mint, and the projector has written a newer one.
+	mintEnding := func(w *world, code int, after time.Duration) []event.Event {
+		events := w.mint(0)
+		events[2].ResponseStatus, events[2].StageTimestamp = &event.ResponseStatus{Code: code}, events[2].StageTimestamp.Add(after)
+		return events
+	}
+	sameAuditID := func(request event.Event, user string, delay time.Duration) event.Event {
+		request.User.Username = user
+		return auditlog.At(request, request.RequestReceivedTimestamp.Add(delay))
+	}
+	withReception := func(code int, user string, delay time.Duration) func(*world) {
 		return func(w *world) {
-			events := w.mint(0)
-			events[2].ResponseStatus = &event.ResponseStatus{Code: code}
-			other := events[0]
-			other.User.Username, other.RequestReceivedTimestamp = user, other.RequestReceivedTimestamp.Add(time.Millisecond)
-			w.archive(append(events, auditlog.Received(other)), w.projectedMint(1))
+			events := mintEnding(w, code, 0)
+			w.archive(append(events, auditlog.Received(sameAuditID(events[2], user, delay))), w.projectedMint(1))
+		}
+	}
+	withSuccessOfRoot := func(duration time.Duration, lost bool) func(*world) {
+		return func(w *world) {
+			events := mintEnding(w, 504, 50*time.Second)
+			root := sameAuditID(events[2], "root", time.Millisecond)
+			root.ImpersonatedUser, root.ResponseStatus = &event.User{Username: "jane"}, &event.ResponseStatus{Code: 201}
+			root.StageTimestamp = root.RequestReceivedTimestamp.Add(duration)
+			if lost {
+				w.record.Gaps = []gap.Gap{{Source: gap.Projector, From: root.RequestReceivedTimestamp, Until: root.StageTimestamp, FoundAt: hoursLater(1)}}
+			}
+			w.archive(append(events, auditlog.Received(root), root), w.projectedMint(1))
 		}
 	}
 	checkCauses(t, []causeCase{
-		{"it timed out", "Inconclusive account:ProjectorBehind", archiveWith(504, "ivan")},
-		{"it succeeded", "Tampered account:differs", archiveWith(201, "ivan")},
-		{"no other user sent its audit ID", "Tampered account:differs", archiveWith(504, "jane")},
+		{"it timed out", "Inconclusive account:ProjectorBehind", withReception(504, "ivan", time.Millisecond)},
+		{"it succeeded", "Tampered account:differs", withReception(201, "ivan", time.Millisecond)},
+		{"no other user sent its audit ID", "Tampered account:differs", withReception(504, "jane", time.Millisecond)},
+		{"another user sent its audit ID too late to have made the change", "Tampered account:differs", withReception(504, "ivan", time.Minute)},
+		{"the other request ended before the projector's last write", "Tampered account:differs", withSuccessOfRoot(time.Second, false)},
+		{"the other request ended after the projector's last write", "Inconclusive account:ProjectorBehind", withSuccessOfRoot(2*time.Hour, false)},
+		{"the other request ended in a gap of the projector", "Inconclusive account:ProjectorBehind open", withSuccessOfRoot(time.Second, true)},
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/projector"
+	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -193,28 +194,34 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	if c.rebuild(slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return e.StageTimestamp.After(lastWrite) }), since) == nil {
 		return ReasonProjectorBehind
 	}
-	if rest := c.withoutContested(events); len(rest) < len(events) && c.explain(rest) != "" {
+	if rest := c.withoutContested(events, lastWrite); len(rest) < len(events) && c.explain(rest) != "" {
 		return ReasonProjectorBehind
 	}
 	return ""
 }
 
-// withoutContested leaves out the requests of the unnamed entries for which the projector may be waiting: several users
-// sent the audit ID, and none of them got a successful response.
-func (c *comparison) withoutContested(events []event.Event) []event.Event {
+// withoutContested leaves out the requests of the unnamed entries that were contested when the projector last wrote.
+// It did not have the final events from after that write or from its open gaps.
+func (c *comparison) withoutContested(events []event.Event, lastWrite time.Time) []event.Event {
+	projected := slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool {
+		return !e.Eligible() || e.Stage != event.RequestReceived && (e.StageTimestamp.After(lastWrite) || c.projectorGapOf(e) != nil)
+	})
 	for _, entry := range c.ledger.Entries {
-		isRequest := func(e event.Event) bool { return e.AuditID == entry.AuditID && !e.IsWrite() }
-		users, succeeded := map[string]bool{}, false
-		for _, e := range events {
-			if isRequest(e) {
-				users[e.User.Username], succeeded = true, succeeded || e.Eligible() && e.Outcome() == event.Succeeded
-			}
-		}
-		if len(users) > 1 && !succeeded && c.caller(entry) == "" {
-			events = slices.DeleteFunc(slices.Clone(events), isRequest)
+		if c.caller(entry) == "" && len(match.Rivals(c.ledger, entry, projected)) > 0 {
+			events = slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return match.Relate(c.ledger, entry, e) != match.Unrelated })
 		}
 	}
 	return events
+}
+
+// projectorGapOf returns the open gap in which the projector may have lost an event, or nil.
+func (c *comparison) projectorGapOf(e event.Event) *gap.Gap {
+	for _, g := range c.options.Record.Gaps {
+		if g.Open() && g.Source == gap.Projector && g.Explains(e.StageTimestamp) {
+			return &g
+		}
+	}
+	return nil
 }
 
 func (c *comparison) isWritten(when func(time.Time) bool) bool {
@@ -311,13 +318,14 @@ func (c *comparison) explainByProjectorGap(events []event.Event, since time.Time
 	reason := ReasonAcceptedGap
 	projected := slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool {
 		attributed := slices.ContainsFunc(c.ledger.Entries, func(entry ledger.Entry) bool { return entry.AuditID == e.AuditID && c.caller(entry) != "" })
-		i := slices.IndexFunc(c.options.Record.Gaps, func(g gap.Gap) bool {
-			return !attributed && g.Open() && g.Source == gap.Projector && g.Explains(e.StageTimestamp)
-		})
-		if i >= 0 && c.options.Record.Gaps[i].AcceptedAt.IsZero() {
+		lostIn := c.projectorGapOf(e)
+		if attributed || lostIn == nil {
+			return false
+		}
+		if lostIn.AcceptedAt.IsZero() {
 			reason = ReasonGap
 		}
-		return i >= 0
+		return true
 	})
 	if len(projected) == len(events) || c.rebuild(projected, since) != nil {
 		return ""
