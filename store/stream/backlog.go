@@ -58,7 +58,11 @@ func (s *Stream) watchBacklog(ctx context.Context) {
 func (s *Stream) recordBacklog(ctx context.Context, now time.Time) error {
 	var since time.Time
 	for consumer, wait := range normalWait {
-		oldest, err := s.oldestWaiting(ctx, consumer)
+		reader, err := s.reader(ctx, consumer)
+		if err != nil {
+			return err
+		}
+		oldest, err := s.oldestWaiting(ctx, reader.CachedInfo())
 		if err != nil {
 			return err
 		}
@@ -75,27 +79,6 @@ func (s *Stream) recordBacklog(ctx context.Context, now time.Time) error {
 		}
 		return since.UTC().Truncate(time.Minute).MarshalText()
 	})
-}
-
-// oldestWaiting returns the first message that a consumer has not acknowledged, or nil.
-func (s *Stream) oldestWaiting(ctx context.Context, consumer Consumer) (*jetstream.RawStreamMsg, error) {
-	reader, err := s.reader(ctx, consumer)
-	if err != nil {
-		return nil, err
-	}
-	info := reader.CachedInfo()
-	if info.NumPending == 0 && info.NumAckPending == 0 {
-		return nil, nil
-	}
-	stream, err := s.js.Stream(ctx, info.Stream)
-	if err != nil {
-		return nil, err
-	}
-	oldest, err := stream.GetMsg(ctx, info.AckFloor.Stream+1, jetstream.WithGetMsgSubject(">"))
-	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return nil, nil
-	}
-	return oldest, err
 }
 
 // receivedAt returns when the request of an event, or the first request of a batch, was received. It is no later than

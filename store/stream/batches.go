@@ -72,11 +72,15 @@ func (s *Stream) readBatch(ctx context.Context, read func(jetstream.Stream) (*je
 // AppendBatch puts a batch behind the one of that sequence, 0 if there is none, and returns its own. It is ErrConflict if
 // another is the last, which may be this one after all, and ErrFull while VictoriaLogs takes none.
 func (s *Stream) AppendBatch(ctx context.Context, value []byte, last uint64) (sequence uint64, err error) {
+	stream, err := s.js.Stream(ctx, streamNames[batches])
+	if err != nil {
+		return 0, fmt.Errorf("count pending batches: %w", err)
+	}
 	reader, err := s.lookUpConsumer(ctx, ArchiverBatches)
 	if err != nil {
 		return 0, fmt.Errorf("count pending batches: %w", err)
 	}
-	if is := reader.CachedInfo(); is.NumPending+uint64(is.NumAckPending) >= maxWaiting {
+	if is := reader.CachedInfo(); undelivered(stream.CachedInfo().State, is)+uint64(is.NumAckPending) >= maxWaiting {
 		return 0, fmt.Errorf("%w: %d batches wait for VictoriaLogs", ErrFull, maxWaiting)
 	}
 	stored, err := s.js.PublishMsg(ctx, &nats.Msg{Subject: subjectRoot + string(batches), Data: value}, jetstream.WithExpectLastSequence(last))

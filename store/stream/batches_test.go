@@ -55,14 +55,12 @@ func TestNoMoreBatchesAreTakenThanTheStreamKeeps(t *testing.T) {
 		}
 		last = next
 		taken++
-		require.Less(t, taken, maxWaiting+10)
+		require.LessOrEqual(t, taken, maxWaiting)
 	}
-	require.GreaterOrEqual(t, taken, maxWaiting)
-	for range taken - maxWaiting + 1 { // a server may count late, and let one more in
-		b, err := s.NextBatch(t.Context(), time.Minute)
-		require.NoError(t, err)
-		require.NoError(t, b.Ack())
-	}
+	require.Equal(t, maxWaiting, taken)
+	b, err := s.NextBatch(t.Context(), time.Minute)
+	require.NoError(t, err)
+	require.NoError(t, b.Ack())
 	wait.True(t, func() bool {
 		_, err := s.AppendBatch(t.Context(), []byte("x"), last)
 		return err == nil

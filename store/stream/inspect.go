@@ -41,12 +41,13 @@ type ConsumerState struct {
 // Inspect looks at streams, buckets and consumers, and changes nothing.
 func (s *Stream) Inspect(ctx context.Context) ([]StreamState, []ConsumerState, error) {
 	var streams []StreamState
+	stored := map[string]jetstream.StreamState{}
 	for _, c := range s.streamConfigs() {
-		state, err := s.inspectStream(ctx, c.Name)
+		state, contents, err := s.inspectStream(ctx, c.Name)
 		if err != nil {
 			return nil, nil, fmt.Errorf("inspect the stream %s: %w", c.Name, err)
 		}
-		streams = append(streams, state)
+		streams, stored[c.Name] = append(streams, state), contents
 	}
 	var consumers []ConsumerState
 	for _, name := range slices.Sorted(maps.Keys(readings)) {
@@ -59,7 +60,7 @@ func (s *Stream) Inspect(ctx context.Context) ([]StreamState, []ConsumerState, e
 			return nil, nil, fmt.Errorf("inspect the consumer %s: %w", name, err)
 		default:
 			is := c.CachedInfo()
-			state.Pending, state.Unsettled, state.Readers = is.NumPending, is.NumAckPending, is.NumWaiting
+			state.Pending, state.Unsettled, state.Readers = undelivered(stored[is.Stream], is), is.NumAckPending, is.NumWaiting
 			state.Handled, state.Delivered = is.AckFloor.Stream, is.Delivered.Consumer
 		}
 		consumers = append(consumers, state)
@@ -67,21 +68,21 @@ func (s *Stream) Inspect(ctx context.Context) ([]StreamState, []ConsumerState, e
 	return streams, consumers, nil
 }
 
-func (s *Stream) inspectStream(ctx context.Context, name string) (StreamState, error) {
-	state := StreamState{Name: name}
+func (s *Stream) inspectStream(ctx context.Context, name string) (state StreamState, contents jetstream.StreamState, err error) {
+	state = StreamState{Name: name}
 	is, err := s.js.Stream(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		state.Missing = true
-		return state, nil
+		return state, contents, nil
 	}
 	if err != nil {
-		return state, err
+		return state, contents, err
 	}
 	info := is.CachedInfo()
 	state.Messages, state.Bytes, state.MaxBytes = info.State.Msgs, info.State.Bytes, info.Config.MaxBytes
 	state.Discards, state.Replicas = info.Config.Discard == jetstream.DiscardOld, info.Config.Replicas
 	if info.Cluster == nil {
-		return state, nil
+		return state, info.State, nil
 	}
 	if info.Cluster.Leader != "" {
 		state.Current++
@@ -93,7 +94,7 @@ func (s *Stream) inspectStream(ctx context.Context, name string) (StreamState, e
 			state.Current++
 		}
 	}
-	return state, nil
+	return state, info.State, nil
 }
 
 // LastRefused are the newest events about an operation on a credential that changed nothing, at their reception and at

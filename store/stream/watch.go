@@ -2,7 +2,6 @@ package stream
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -65,7 +64,7 @@ func (s *Stream) check(ctx context.Context, consumer Consumer, last map[Consumer
 	}
 	info := c.CachedInfo()
 	s.metrics.pending.WithLabelValues(string(consumer)).Set(float64(info.NumPending) + float64(info.NumAckPending))
-	if lag, err := s.lag(ctx, consumer, info); err != nil {
+	if lag, err := s.lag(ctx, info); err != nil {
 		s.log.Warn("cannot measure consumer lag", "consumer", string(consumer), "error", err)
 	} else {
 		s.metrics.lag.WithLabelValues(string(consumer)).Set(lag.Seconds())
@@ -97,20 +96,10 @@ func (s *Stream) check(ctx context.Context, consumer Consumer, last map[Consumer
 
 // lag is how long the oldest message that the consumer has not acknowledged has been in the stream, by this machine's
 // clock and the server's.
-func (s *Stream) lag(ctx context.Context, consumer Consumer, info *jetstream.ConsumerInfo) (time.Duration, error) {
-	if info.NumPending == 0 && info.NumAckPending == 0 {
-		return 0, nil
-	}
-	stream, err := s.js.Stream(ctx, streamNames[readings[consumer].of])
-	if err != nil {
-		return 0, fmt.Errorf("look up the stream: %w", err)
-	}
-	oldest, err := stream.GetMsg(ctx, info.AckFloor.Stream+1, jetstream.WithGetMsgSubject(">"))
-	if errors.Is(err, jetstream.ErrMsgNotFound) { // it has been acknowledged since, or was older than the stream keeps
-		return 0, nil
-	}
-	if err != nil {
-		return 0, fmt.Errorf("look up the oldest message: %w", err)
+func (s *Stream) lag(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
+	oldest, err := s.oldestWaiting(ctx, info)
+	if oldest == nil {
+		return 0, err
 	}
 	return max(0, time.Since(oldest.Time)), nil
 }

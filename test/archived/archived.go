@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -46,8 +47,10 @@ func FillCluster(t testing.TB, victoriaLogs, cluster string, events []event.Even
 	defer func() { cancel(); assert.NoError(t, <-ended) }()
 	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents, stream.ArchiverAttempts, stream.ArchiverBatches} {
 		wait.True(t, func() bool {
-			_, waiting, err := s.Progress(t.Context(), consumer)
-			return err == nil && waiting == 0
+			_, states, err := s.Inspect(t.Context())
+			return err == nil && slices.ContainsFunc(states, func(c stream.ConsumerState) bool {
+				return c.Name == consumer && c.Pending == 0 && c.Unsettled == 0
+			})
 		}, "%s has more", consumer)
 	}
 	for _, seal := range victorialogs.Rows(t, victoriaLogs, fmt.Sprintf(`{log_source="mintlog_seal"} cluster:=%q | unpack_json from seal fields (at)`, cluster)) {
