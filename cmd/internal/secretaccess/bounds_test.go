@@ -2,6 +2,7 @@ package secretaccess
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,30 @@ func TestChangingAddressesAreFolded(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, rows, 1)
 	require.Equal(t, []any{200, true, "10.0.0.199", start}, []any{rows[0].Count, rows[0].ManyAddresses, rows[0].Address, rows[0].FirstTime.Truncate(time.Second)})
+}
+
+// With EveryAddress, the rows count each user's requests from each address exactly.
+func TestEveryAddress(t *testing.T) {
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		c := NewCollector(Query{Namespace: "shop", Name: "db", EveryAddress: true})
+		want, got := map[[2]string]int{}, map[[2]string]int{}
+		addresses := 1 + random.IntN(3*maxPersonAddresses)
+		for _, n := range random.Perm(1000) {
+			user := []string{"ada", "system:serviceaccount:ops:job"}[random.IntN(2)]
+			e := request(n, user, "get", "db", "")
+			e.SourceIPs = []string{fmt.Sprintf("2001:db8::%x", 1+random.IntN(addresses))}
+			want[[2]string{user, e.SourceIPs[0]}]++
+			c.Add(e)
+		}
+		rows, err := c.Rows(0)
+		require.NoError(t, err)
+		for _, r := range rows {
+			got[[2]string{r.Who, r.Address}] += r.Count
+		}
+		require.Equal(t, want, got, "seed %d", seed)
+		require.False(t, c.AddressesOmitted())
+	}
 }
 
 func TestRepeatsOfManyPeopleAreBounded(t *testing.T) {

@@ -20,6 +20,7 @@ type Query struct {
 	Verbs           []string  // empty is any
 	Denied          bool      // refused requests instead of the others
 	Sender          func(*event.Event) bool
+	EveryAddress    bool // keep a row for each address, up to MaxExtraAddresses
 }
 
 // A Row is one request, or repeats of one request by the same user from the same address and program. Its details are
@@ -70,7 +71,8 @@ type Collector struct {
 func NewCollector(q Query) *Collector {
 	return &Collector{
 		query: q, seed: maphash.MakeSeed(), seen: map[fingerprint][4]byte{}, others: map[fingerprint]bool{},
-		pending: unfinished{events: map[fingerprint]*origin{}}, rows: folder{groups: map[groupKey][]*group{}, repeats: maxRepeats},
+		pending: unfinished{events: map[fingerprint]*origin{}},
+		rows:    folder{groups: map[groupKey][]*group{}, repeats: maxRepeats, everyAddress: q.EveryAddress, extra: map[extraKey]*group{}},
 	}
 }
 
@@ -164,6 +166,9 @@ func (r *Row) Actor() attribution.Actor {
 func newestFirst(a, b Row) int {
 	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.AuditID, b.AuditID), cmp.Compare(a.Who, b.Who), cmp.Compare(a.Verb, b.Verb))
 }
+
+// AddressesOmitted reports whether Query.EveryAddress exceeded its limit. Call it after Rows.
+func (c *Collector) AddressesOmitted() bool { return c.rows.overflowed }
 
 // Rows ends the collection and returns the newest rows, or all if limit is 0. They are ordered by access, with people
 // before automated users, then newest first.

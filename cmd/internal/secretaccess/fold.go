@@ -1,6 +1,7 @@
 package secretaccess
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -12,8 +13,11 @@ const (
 	maxRepeats = 100
 	// maxUnfolded bounds the repeats that are kept in all. Beyond it, people are folded sooner.
 	maxUnfolded = 20_000
-	// Beyond so many addresses, a user's repeats are one row. Pods change their address with each restart.
+	// Beyond so many addresses, a user's repeats are one row, unless Query.EveryAddress is set. Pods change their address
+	// with each restart.
 	maxAutomatedAddresses, maxPersonAddresses = 16, 100
+	// MaxExtraAddresses bounds the addresses that Query.EveryAddress adds, over all users.
+	MaxExtraAddresses = 100_000
 )
 
 type groupKey struct {
@@ -30,11 +34,22 @@ type group struct {
 	each   []Row // nil if there is one, or once they are folded
 }
 
+// An extraKey identifies a group that only Query.EveryAddress keeps.
+type extraKey struct {
+	first    *group // of its groupKey
+	address  string
+	overflow bool // the group holds all addresses beyond MaxExtraAddresses
+}
+
 // A folder turns requests into rows.
 type folder struct {
 	groups   map[groupKey][]*group
 	repeats  int // that are not folded
 	unfolded int // rows in all groups' each
+
+	everyAddress bool
+	extra        map[extraKey]*group
+	overflowed   bool
 }
 
 func keyOf(r *Row) groupKey {
@@ -55,6 +70,8 @@ func (f *folder) add(r Row) {
 		f.repeat(groups[i], r)
 	case len(groups) < maxAutomatedAddresses || !r.Automated && len(groups) < maxPersonAddresses:
 		f.groups[key] = append(groups, &group{folded: r})
+	case f.everyAddress:
+		f.addExtra(groups[0], r)
 	default:
 		r.ManyAddresses = true
 		for _, g := range groups {
@@ -62,6 +79,38 @@ func (f *folder) add(r Row) {
 			f.fold(g)
 		}
 		f.groups[key] = []*group{{folded: r}}
+	}
+}
+
+func (f *folder) addExtra(first *group, r Row) {
+	own, overflow := extraKey{first: first, address: r.Address}, extraKey{first: first, overflow: true}
+	switch {
+	case f.extra[own] != nil:
+		f.repeat(f.extra[own], r)
+	case len(f.extra) < MaxExtraAddresses:
+		f.extra[own] = &group{folded: r}
+	case f.extra[overflow] != nil:
+		f.extra[overflow].folded.merge(r)
+	default:
+		r.ManyAddresses, f.overflowed = true, true
+		f.extra[overflow] = &group{folded: r}
+	}
+}
+
+func (f *folder) allGroups() iter.Seq[*group] {
+	return func(yield func(*group) bool) {
+		for _, groups := range f.groups {
+			for _, g := range groups {
+				if !yield(g) {
+					return
+				}
+			}
+		}
+		for _, g := range f.extra {
+			if !yield(g) {
+				return
+			}
+		}
 	}
 }
 
@@ -75,11 +124,9 @@ func (f *folder) repeat(g *group, r Row) {
 	}
 	for g.folded.merge(r); f.unfolded > maxUnfolded; {
 		f.repeats /= 2
-		for _, groups := range f.groups {
-			for _, g := range groups {
-				if g.folded.Count > f.repeats {
-					f.fold(g)
-				}
+		for g := range f.allGroups() {
+			if g.folded.Count > f.repeats {
+				f.fold(g)
 			}
 		}
 	}
@@ -100,11 +147,9 @@ func (r *Row) merge(other Row) {
 }
 
 func (f *folder) all() (rows []Row) {
-	for _, groups := range f.groups {
-		for _, g := range groups {
-			if rows = append(rows, g.each...); g.each == nil {
-				rows = append(rows, g.folded)
-			}
+	for g := range f.allGroups() {
+		if rows = append(rows, g.each...); g.each == nil {
+			rows = append(rows, g.folded)
 		}
 	}
 	return rows

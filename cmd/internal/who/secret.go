@@ -28,6 +28,7 @@ func (s *Search) answerSecret(ctx context.Context, q changequery.Query) error {
 		return err
 	}
 	query := secretaccess.Query{Namespace: s.Namespace, Name: s.Secret, Start: q.Start, End: q.End, Verbs: verbs, Denied: s.Denied, Sender: s.wantsSender}
+	query.EveryAddress = s.Output != "table"
 	collector := secretaccess.NewCollector(query)
 	wantsReads := len(verbs) == 0 || slices.Contains(verbs, "get") || slices.Contains(verbs, "list")
 	if len(s.Logs) == 0 {
@@ -112,7 +113,10 @@ func (s *Search) printAccess(q changequery.Query, collector *secretaccess.Collec
 	for _, span := range searched.Missing {
 		notes = append(notes, printable.Escape(span.String()))
 	}
-	return errors.Join(s.writeAccess(rows, append(notes, summary)), s.enforceStrict(searched))
+	if collector.AddressesOmitted() {
+		err = fmt.Errorf("the result is incomplete: more than %d addresses; narrow the search with --since, --until or --by", secretaccess.MaxExtraAddresses)
+	}
+	return errors.Join(s.writeAccess(rows, append(notes, summary)), err, s.enforceStrict(searched))
 }
 
 func (s *Search) writeAccess(rows []secretaccess.Row, notes []string) error {
