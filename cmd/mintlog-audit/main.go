@@ -10,6 +10,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/display"
 	"github.com/mintlog/mintlog/cmd/internal/logcheck"
+	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
@@ -33,6 +34,7 @@ clouds and log stores. It reads only the files that you name.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	root.PersistentPreRun = timespec.WarnRepeated
 	root.AddCommand(who.Command(nil), exposureCommand(), logcheck.Command("mintlog-audit"), &cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the commit",

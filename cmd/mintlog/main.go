@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/display"
 	"github.com/mintlog/mintlog/cmd/internal/logcheck"
 	"github.com/mintlog/mintlog/cmd/internal/suggest"
+	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -50,6 +51,7 @@ kubectl credentials --help.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	root.PersistentPreRun = timespec.WarnRepeated
 	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verifyCommand())
 	administration := addGroup(root, "Administration Commands:",
 		doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())

@@ -34,16 +34,18 @@ func occurrences(wall time.Time, zone *time.Location) (times []time.Time) {
 }
 
 // resolve returns the instant of a wall clock time. A skipped time is the instant at which the clocks jumped over it, and
-// a date without a clock starts at its first midnight.
-func resolve(wall time.Time, zone *time.Location, hasClock bool) (time.Time, error) {
+// a date without a clock starts at its first midnight. A repeated time comes with a warning.
+func resolve(wall time.Time, zone *time.Location, hasClock bool) (at time.Time, warning string) {
 	switch times := occurrences(wall, zone); {
 	case len(times) == 0:
 		_, jump := wall.Add(-day).In(zone).ZoneBounds()
-		return jump, nil
+		return jump, ""
 	case len(times) > 1 && hasClock:
-		return time.Time{}, fmt.Errorf("occurs twice, because the clocks are set back: append the offset %s for the first or %s for the second",
-			times[0].Format(offsetLayout), times[1].Format(offsetLayout))
+		// Scripts written for 0.3.0 rely on time.Date's choice, which depends on the zone.
+		at = time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), wall.Nanosecond(), zone)
+		return at, fmt.Sprintf("occurs twice, because the clocks are set back; using %s. Append the offset %s for the first or %s for the second.",
+			at.Format(time.RFC3339), times[0].Format(offsetLayout), times[1].Format(offsetLayout))
 	default:
-		return times[0], nil
+		return times[0], ""
 	}
 }

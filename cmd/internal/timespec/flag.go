@@ -5,8 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
+
+const flagType = "time"
 
 // A Flag is a point in time as it was written. Without a zone, it is local.
 type Flag string
@@ -20,12 +23,24 @@ func (f *Flag) Set(text string) error {
 }
 
 func (f *Flag) String() string { return string(*f) }
-func (f *Flag) Type() string   { return "time" }
+func (f *Flag) Type() string   { return flagType }
 
 // Time resolves the flag. It returns the zero time if the flag is not set.
 func (f *Flag) Time(now time.Time) time.Time {
 	at, _ := Parse(string(*f), now)
 	return at
+}
+
+// WarnRepeated warns about each flag that is set to a local time that occurs twice. It is a root command's PersistentPreRun.
+func WarnRepeated(c *cobra.Command, _ []string) {
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if f.Value.Type() != flagType {
+			return
+		}
+		if _, warning, _ := parseWithWarning(f.Value.String(), time.Now()); warning != "" {
+			c.PrintErrf("Warning: --%s %q %s\n", f.Name, f.Value, warning)
+		}
+	})
 }
 
 // BindRange adds --since and --until.

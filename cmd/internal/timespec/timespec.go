@@ -14,28 +14,34 @@ import (
 var ErrInvalid = errors.New("must be a time such as 90m, 30d, 02:00, yesterday, 2026-03-01, 2026-03-01 14:30 or 2026-03-01T12:00:00Z")
 
 // Parse returns the time that text means at now. Without a zone it is in now's zone. A time of day, or a date without a
-// year, is its most recent occurrence. Ambiguous spellings such as 03/02/2026 are rejected, and so is a local time that
-// occurs twice.
+// year, is its most recent occurrence. Ambiguous spellings such as 03/02/2026 are rejected.
 func Parse(text string, now time.Time) (time.Time, error) {
+	at, _, err := parseWithWarning(text, now)
+	return at, err
+}
+
+func parseWithWarning(text string, now time.Time) (at time.Time, warning string, err error) {
 	text = strings.Join(strings.Fields(text), " ")
 	if ago, ok := parseAgo(text); ok {
-		return now.Add(-ago), nil
+		return now.Add(-ago), "", nil
 	}
 	if at, ok := parseUnix(text); ok {
-		return at, nil
+		return at, "", nil
 	}
 	text = strings.ToUpper(text)
 	if wall, ok := parseLocal(text, now); ok {
-		return resolve(wall, now.Location(), hasClock.MatchString(text))
+		at, warning = resolve(wall, now.Location(), hasClock.MatchString(text))
+		return at, warning, nil
 	}
 	text, zone, err := cutZone(text, now)
 	if err != nil {
-		return time.Time{}, err
+		return time.Time{}, "", err
 	}
 	if wall, ok := parseLocal(text, now.In(zone)); ok {
-		return resolve(wall, zone, true)
+		at, warning = resolve(wall, zone, true)
+		return at, warning, nil
 	}
-	return time.Time{}, ErrInvalid
+	return time.Time{}, "", ErrInvalid
 }
 
 // IsTimeOfDay reports whether text is a clock time without a date.
