@@ -153,6 +153,8 @@ func TestWhoCoverage(t *testing.T) {
 		var row struct{ Credential, Who, Effect, Source, EventID, OperationID string }
 		require.NoError(t, json.Unmarshal([]byte(out), &row))
 		assert.Equal(t, []string{a.credential, "root", "Done", "History", "history-" + row.OperationID}, []string{row.Credential, row.Who, row.Effect, row.Source, row.EventID})
+		require.NotEmpty(t, row.OperationID)
+		c.awaitOutput(t, "mintlog who -o json --by root "+a.credential, `"source":"AuditLog","operationID":"`+row.OperationID+`"`)
 		_, err = c.run(t, operator, "mintlog who --strict"+restored)
 		assert.Error(t, err)
 

@@ -10,6 +10,7 @@ import (
 // changeColumns are the columns of -o csv. WHO is the user that the request ran as, and THROUGH the impersonator.
 var changeColumns = []string{
 	"TIME", "NAMESPACE", "CREDENTIAL", "OPERATION", "WHO", "THROUGH", "WITH", "ANSWER", "EFFECT", "KIND", "PERSON", "SIGNATURE", "SOURCE",
+	"OPERATION_ID",
 }
 
 func (s *Search) writeHeader() error {
@@ -32,6 +33,6 @@ func (a *answer) csvCells() []string {
 	}
 	return []string{
 		a.Time.UTC().Format("2006-01-02T15:04:05.000Z"), a.Namespace, a.Credential, a.What, cmp.Or(a.ActingAs, a.Who), a.Through,
-		with, code, string(a.Effect), string(a.Kind), a.Person, string(a.Signature), a.Source,
+		with, code, string(a.Effect), string(a.Kind), a.Person, string(a.Signature), a.Source, a.OperationID,
 	}
 }
