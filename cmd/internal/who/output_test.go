@@ -44,12 +44,17 @@ func fieldValues(t *testing.T, format, output, field, column string) (values []s
 	return values
 }
 
+func readFromNewAddress(n int) event.Event {
+	e := auditlog.Write(auditlog.Mint(firstRequest, 0), time.Duration(n)*time.Second, "system:serviceaccount:shop:orders", "get")
+	e.ObjectRef.Namespace, e.ObjectRef.Name, e.SourceIPs = "shop", "db", []string{fmt.Sprintf("10.%d.%d.%d", n>>16, n>>8&255, n&255)}
+	return e
+}
+
 func TestSecretAddresses(t *testing.T) {
 	search := func(t *testing.T, format string, count int) (output string, addresses []string, err error) {
 		var log, out strings.Builder
 		for n := range count {
-			e := auditlog.Write(auditlog.Mint(firstRequest, 0), time.Duration(n)*time.Second, "system:serviceaccount:shop:orders", "get")
-			e.ObjectRef.Namespace, e.ObjectRef.Name, e.SourceIPs = "shop", "db", []string{fmt.Sprintf("10.%d.%d.%d", n>>16, n>>8&255, n&255)}
+			e := readFromNewAddress(n)
 			log.WriteString(auditlog.Line(e, "") + "\n")
 			addresses = append(addresses, e.SourceIPs[0])
 		}
@@ -77,8 +82,14 @@ func TestSecretAddresses(t *testing.T) {
 	})
 	t.Run("beyond the limit", func(t *testing.T) {
 		const listed = 16 + secretaccess.MaxExtraAddresses
-		out, _, err := search(t, "csv", listed+5)
-		require.ErrorContains(t, err, "the result is incomplete")
+		collector := secretaccess.NewCollector(secretaccess.Query{Namespace: "shop", Name: "db", EveryAddress: true})
+		for n := range listed + 5 {
+			collector.Add(readFromNewAddress(n))
+		}
+		var printed strings.Builder
+		s := &Search{Options: &Options{Output: "csv"}, Out: &printed, Progress: io.Discard}
+		require.ErrorContains(t, s.printAccess(changequery.Query{}, collector, ""), "the result is incomplete")
+		out := printed.String()
 		assert.Equal(t, 1+listed+1, strings.Count(out, "\n"), "a header, the addresses and one row for the rest")
 		assert.Equal(t, 1, strings.Count(out, ",true\n"))
 		assert.Equal(t, 1, strings.Count(out, "Z,5,shop,"))
