@@ -74,6 +74,7 @@ func exposureFromArchive(ctx context.Context, s *exposure.Search, where *archive
 		s.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps are unknown", err)
 	}
 	known := coverage.Archive{Now: s.Now, Installed: record.Created, Gaps: record.Gaps, BehindSince: record.BehindSince}
+	//lint:ignore SA1019 it is deprecated only for other modules
 	if err := archived.Survey(ctx, archive.Query{Start: s.Since}, record.Heads, &known); err != nil {
 		return err
 	}

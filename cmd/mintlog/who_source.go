@@ -105,6 +105,7 @@ func (s *whoArchive) Index(ctx context.Context, q changequery.Query) (changequer
 
 func (s *whoArchive) Survey(ctx context.Context, q changequery.Query) (coverage.Archive, error) {
 	known := coverage.Archive{Now: s.Now, Installed: s.record.Created, Gaps: s.record.Gaps, BehindSince: s.record.BehindSince}
+	//lint:ignore SA1019 it is deprecated only for other modules
 	err := s.archived.Survey(ctx, archiveQuery(q), s.record.Heads, &known)
 	if !s.archivedByMintlog() {
 		known.Removed = nil

@@ -18,6 +18,8 @@ import (
 // Survey adds to what is known about the archive its retention, its oldest and newest rows, and the batches that it
 // lacks, as far as they matter for the query's range. heads are the newest seals as they were recorded elsewhere, or nil.
 // It counts seals and checks neither signatures nor rows: Verify does that.
+//
+// Deprecated: Other modules cannot create its last argument. Use Verify, or "mintlog who -o json".
 func (a *Archive) Survey(ctx context.Context, q Query, heads Heads, known *coverage.Archive) error {
 	bounds, _ := a.retention(ctx) // a proxy may not show it
 	known.Retention = bounds.past
