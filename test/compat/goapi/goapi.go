@@ -66,7 +66,12 @@ func (a *API) alias(p *types.Package) string {
 	return alias
 }
 
-func (a *API) text(t types.Type) string { return types.TypeString(t, a.alias) }
+// generatedName matches the names that the compiler gives to unnamed results.
+var generatedName = regexp.MustCompile(`#rv\d+`)
+
+func (a *API) text(t types.Type) string {
+	return generatedName.ReplaceAllString(types.TypeString(t, a.alias), "_")
+}
 
 func (a *API) declare(format string, arguments ...any) {
 	a.Declarations = append(a.Declarations, fmt.Sprintf(format, arguments...))
