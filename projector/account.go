@@ -107,7 +107,10 @@ func (l *Loop) keep(ctx context.Context, a Account, fresh []event.Event) ([]even
 		if err != nil {
 			return nil, err
 		}
-		events := a.evidence(a.readable(all), l.own)
+		if all, err = l.syncConfirmedWrites(ctx, a, all); err != nil {
+			return nil, err
+		}
+		events := a.evidence(all, l.own)
 		encoded := encode(events)
 		if len(events) == 0 || bytes.Equal(encoded, value) {
 			return events, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
+	"github.com/mintlog/mintlog/store/stream"
 )
 
 // isDirectWrite reports whether someone other than mintlog wrote this Secret, and may have changed the password.
@@ -28,6 +29,27 @@ func (a Account) confirmedWrites(events []event.Event, own []string) []event.Eve
 		return e.Annotations[event.PasswordWrittenAnnotation] != "" && e.Outcome() == event.Succeeded &&
 			a.isDirectWrite(e, own) && attribution.CouldFollow(&e, a.Ledger.Oldest().At)
 	})
+}
+
+// confirmedWritesKey is the key of a copy of the confirmed writes. After a rollback, a release before 0.4.0 removes them
+// from the account's evidence, but leaves this key alone.
+func (a Account) confirmedWritesKey() string { return "writes-" + a.key() }
+
+// syncConfirmedWrites updates that copy, and returns the readable events of both the copy and known.
+func (l *Loop) syncConfirmedWrites(ctx context.Context, a Account, known []event.Event) (all []event.Event, err error) {
+	err = l.update(ctx, a.confirmedWritesKey(), func(value []byte) []byte {
+		copied, _ := decode(value) // an unreadable copy is replaced
+		all = a.readable(slices.Concat(known, copied))
+		if confirmed := a.confirmedWrites(all, l.own); len(confirmed) > 0 {
+			return encode(confirmed)
+		}
+		return value
+	})
+	if errors.Is(err, stream.ErrFull) {
+		l.notKept(err)
+		return all, nil
+	}
+	return all, err
 }
 
 // directWrites lists the confirmed writes and, if the password was overwritten, every other write that may have done so.

@@ -38,5 +38,9 @@ func (l *Loop) isCurrentEvidence(ctx context.Context, key string, value []byte) 
 		return false
 	}
 	book, err := ledger.Parse(secret.Annotations[ledger.Annotation])
-	return err == nil && t.of(secret, book).key() == key
+	if err != nil {
+		return false
+	}
+	a := t.of(secret, book)
+	return key == a.key() || key == a.confirmedWritesKey()
 }

@@ -2,28 +2,20 @@ package projector
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
-
-	"github.com/mintlog/mintlog/store/stream"
 )
 
-const (
-	// upgradedKey is set in the evidence bucket once every history has been recomputed. Change it in a release that
-	// must recompute them again.
-	upgradedKey = "histories-recomputed-4"
-
-	firstUpgradeRetry, lastUpgradeRetry = 2 * time.Second, 10 * time.Minute
-)
+const firstUpgradeRetry, lastUpgradeRetry = 2 * time.Second, 10 * time.Minute
 
 // UpgradeAndRun is Run, and meanwhile recomputes the histories that earlier releases wrote, without waiting for each
 // account's next event: 0.1.0 sorted writers by name, 0.2.0 ignored the evidence of 0.1.0, and 0.3.0 did not list direct
 // writes.
 //
-// Each account is an ordinary conditional write and completion is recorded last, so the upgrade can be interrupted
-// anywhere and run by several replicas at once.
+// It does so at every start, because an earlier release may have run since the last one. That costs one read per
+// account, and a conditional write if the result differs, so it can be interrupted anywhere and run by several replicas
+// at once.
 func (l *Loop) UpgradeAndRun(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var upgrade sync.WaitGroup
@@ -45,12 +37,8 @@ func (l *Loop) UpgradeAndRun(ctx context.Context) error {
 // recomputeHistories projects every account that has evidence and is not in done. The projector cannot list Secrets,
 // so the evidence is its only index of accounts. An account that fails does not hold up the others.
 func (l *Loop) recomputeHistories(ctx context.Context, done map[target]bool) error {
-	evidence := l.stream.Evidence()
-	if _, _, err := evidence.Get(ctx, upgradedKey); !errors.Is(err, stream.ErrNotFound) {
-		return err
-	}
 	pending := map[target]bool{}
-	err := evidence.EachValue(ctx, func(value []byte) {
+	err := l.stream.Evidence().EachValue(ctx, func(value []byte) {
 		events, _ := decode(value) // unreadable evidence is reported when its account is projected
 		for _, e := range events {
 			if t := targetOf(e); t.possible() && !done[t] {
@@ -71,9 +59,6 @@ func (l *Loop) recomputeHistories(ctx context.Context, done map[target]bool) err
 	}
 	if failure != nil {
 		return failure
-	}
-	if _, err := evidence.Put(ctx, upgradedKey, []byte("[]"), 0); err != nil && !errors.Is(err, stream.ErrConflict) {
-		return err
 	}
 	l.log.Info("histories are up to date with this release", "accounts", len(done))
 	return nil
