@@ -14,15 +14,23 @@ import (
 
 // The released charts run the current binary, unless $MINTLOG_RELEASES names a directory with VERSION/bin/mintlog.
 func TestUpgradeFromRelease(t *testing.T) {
-	for _, release := range []struct{ version, values string }{
-		{"0.1.0", ",shape=all,crds.applicationDefinitions=true,crds.helmReleases=true"},
-		{"0.2.0", ""},
+	const archive = " --set victorialogs.url=http://victoria-logs.logs:9428"
+	for _, release := range []struct {
+		version, values string
+		declareAccounts func(*installation, *testing.T) // as in that release's quickstart
+	}{
+		{"0.1.0", archive + ",shape=all,crds.applicationDefinitions=true,crds.helmReleases=true", (*installation).declareHelmRelease},
+		{"0.2.0", archive, (*installation).declareHelmRelease},
+		{"0.3.0", " --values values.yaml", (*installation).declareAccountSet},
+		{"0.4.0", " --values values.yaml", (*installation).declareAccountSet},
 	} {
 		for _, helm := range []string{"helm3", "helm"} {
 			t.Run(release.version+"-"+helm, func(t *testing.T) {
 				i := newInstallation(t)
-				flags := " --namespace mintlog --set victorialogs.url=http://victoria-logs.logs:9428" + release.values
+				flags := " --namespace mintlog" + release.values
 				i.installRelease(t, helm, release.version, flags)
+				release.declareAccounts(i, t)
+				i.mint(t)
 				const identity = `kubectl get pvc/state-mintlog-0 secret/mintlog-ca --namespace mintlog -o jsonpath='{..uid} {..data.ca\.crt}'`
 				before := i.do(t, identity)
 
@@ -37,16 +45,27 @@ func TestUpgradeFromRelease(t *testing.T) {
 	}
 }
 
-// installRelease follows that release's quickstart.
+// installRelease gives the image its own tag, because the current chart has the last release's version until the next one.
 func (i *installation) installRelease(t *testing.T, helm, version, flags string) {
 	t.Helper()
 	binary := "bin/mintlog"
 	if releases := os.Getenv("MINTLOG_RELEASES"); releases != "" {
 		binary = filepath.Join(releases, version, binary)
 	}
-	i.Import(t, node.Image{Name: "ghcr.io/mintlog/mintlog:" + version, Entrypoint: []string{"/mintlog"}, Files: map[string]string{"/mintlog": binary}})
+	tag := version + "-released"
+	i.Import(t, node.Image{Name: "ghcr.io/mintlog/mintlog:" + tag, Entrypoint: []string{"/mintlog"}, Files: map[string]string{"/mintlog": binary}})
 	i.createTenantAndArchive(t)
-	i.do(t, helm+" install mintlog test/chart/testdata/mintlog-"+version+".tgz --create-namespace --wait"+flags)
+	i.do(t, helm+" install mintlog test/chart/testdata/mintlog-"+version+".tgz --create-namespace --wait --set image.tag="+tag+flags)
+}
+
+func (i *installation) declareAccountSet(t *testing.T) {
+	t.Helper()
+	i.awaitAPI(t)
+	i.do(t, "kubectl apply -f "+examples+"accountset.yaml; kubectl wait accountset/orders --namespace tenant-demo --for condition=Ready --timeout 3m")
+}
+
+func (i *installation) declareHelmRelease(t *testing.T) {
+	t.Helper()
 	i.Apply(t, `
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
@@ -60,5 +79,4 @@ spec:
 	i.Eventually(t, "kubectl get configmap mintlog-kinds --namespace mintlog -o jsonpath='{.data.Postgres}' | grep . && sleep 2")
 	i.do(t, "kubectl apply -f "+examples+"orders.yaml")
 	i.credential = "postgres-orders.app"
-	i.mint(t)
 }
