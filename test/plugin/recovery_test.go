@@ -15,7 +15,7 @@ import (
 	"github.com/mintlog/mintlog/test/wait"
 )
 
-const stateAnnotation = "mintlog.github.io/switch"
+const stateAnnotation, rollbackKey = "mintlog.github.io/switch", ".mintlog-rollback"
 
 // downgrade leaves the target Secret as 0.3.0 writes it.
 func (a *application) downgrade() {
@@ -28,7 +28,7 @@ func (a *application) downgrade() {
 		text, err := json.Marshal(state)
 		require.NoError(a.t, err)
 		s.Annotations[stateAnnotation] = string(text)
-		delete(s.Data, ".mintlog-rollback")
+		delete(s.Data, rollbackKey)
 	})
 }
 
@@ -86,6 +86,53 @@ func TestSwitchRepairsTheTarget(t *testing.T) {
 		assert.True(t, a.works(old))
 		assert.Zero(t, a.run(nil).require(t, 2, "was reverted or edited").writes)
 	})
+}
+
+func TestSwitchExplainsWhyItIsDue(t *testing.T) {
+	t.Parallel()
+	a := newApplication(t)
+	a.run(nil).require(t, 0, "Revoked")
+	requireReason := func(t *testing.T, reason string, flags ...string) {
+		out := a.run(nil, append(flags, "--if-older=30d", "--dry-run")...).require(t, 0, "Would mint")
+		assert.Contains(t, out.output, "is due regardless of its age, because "+reason)
+		assert.NotContains(t, out.output, a.target().password)
+	}
+	t.Run("the password is old", func(t *testing.T) {
+		assert.NotContains(t, a.run(nil, "--if-older=1ms", "--dry-run").require(t, 0, "Would mint").output, "regardless")
+	})
+	t.Run("the URI is missing", func(t *testing.T) {
+		requireReason(t, `its key "uri" does not hold a URI`, "--uri=postgresql://db/orders")
+	})
+	t.Run("recreated after a switch by 0.3.0", func(t *testing.T) {
+		a.downgrade()
+		saved, secrets := a.secret("-db"), a.kube.CoreV1().Secrets(namespace)
+		require.NoError(t, secrets.Delete(a.ctx, saved.Name, metav1.DeleteOptions{}))
+		saved.ObjectMeta = metav1.ObjectMeta{Name: saved.Name, Annotations: saved.Annotations}
+		_, err := secrets.Create(a.ctx, saved, metav1.CreateOptions{FieldManager: "kubectl-replace"})
+		require.NoError(t, err)
+		requireReason(t, `its password was last written by "kubectl-replace"`)
+	})
+}
+
+func TestSwitchRemovesLeftoverRollback(t *testing.T) {
+	t.Parallel()
+	a := newApplication(t)
+	a.rolloutFails = true
+	a.run(nil).require(t, 1, "progress deadline")
+	a.rolloutFails = false
+	leftover := a.secret("-db").Data[rollbackKey]
+	require.NotEmpty(t, leftover)
+	a.run(nil).require(t, 0, "Revoked")
+	finished := a.secret("-db").Data
+	a.downgrade()
+	a.editTarget(func(s *corev1.Secret) { s.Data[rollbackKey] = leftover }) // 0.3.0 finishes a switch without removing it
+
+	dryRun := a.run(nil, "--if-older=30d", "--dry-run").require(t, 0, "Nothing to do")
+	assert.Contains(t, dryRun.output, "Would remove the leftover key")
+	assert.Zero(t, dryRun.writes)
+	assert.EqualValues(t, 1, a.run(nil, "--if-older=30d").require(t, 0, "Nothing to do").writes)
+	assert.Equal(t, finished, a.secret("-db").Data)
+	assert.Zero(t, a.run(nil, "--if-older=30d").require(t, 0, "Nothing to do").writes)
 }
 
 func TestSwitchAbort(t *testing.T) {

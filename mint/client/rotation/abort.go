@@ -32,6 +32,22 @@ func (t target) addRollback(data map[string][]byte, active, previous password) (
 	return err
 }
 
+// removeLeftoverRollback removes the rollback of a finished switch. 0.3.0 leaves it when it finishes a later release's switch.
+func (s *switcher) removeLeftoverRollback(ctx context.Context, t target) error {
+	if _, found := t.secret.Data[rollbackKey]; !found {
+		return nil
+	}
+	if s.DryRun {
+		s.report("Would remove the leftover key %s from secret/%s.", rollbackKey, s.Secret)
+		return nil
+	}
+	if err := s.writeTarget(ctx, t, map[string][]byte{rollbackKey: nil}); err != nil {
+		return err
+	}
+	s.report("Removed the leftover key %s from secret/%s.", rollbackKey, s.Secret)
+	return nil
+}
+
 // decideAbort plans a switch back to the previous password, which needs no mint. The plan's state is the one that
 // abort will write.
 func (o Options) decideAbort(p plan, a, b *v1alpha1.Credential) (plan, error) {

@@ -76,7 +76,8 @@ func (o Options) decide(p plan, a, b *v1alpha1.Credential, now time.Time) (plan,
 		}
 	}
 	holdsA := a.Spec.Username == p.username()
-	p.next, p.other, p.notDue = b, a, holdsA && o.isRecent(p, a, now)
+	recent, doubt := o.isRecent(p, a, now)
+	p.next, p.other, p.notDue = b, a, holdsA && recent
 	switch {
 	case p.state.unfinished() || p.notDue && o.missedRestart(p):
 		previous := p.state.Previous
@@ -89,6 +90,9 @@ func (o Options) decide(p plan, a, b *v1alpha1.Credential, now time.Time) (plan,
 		return p, invalid("%s is not idle: secret/%s holds it", a.Name, o.Secret)
 	case holdsA:
 		p.previous = passwordOf(a)
+		if doubt != "" {
+			p.warn("secret/%s is due regardless of its age, because %s", o.Secret, doubt)
+		}
 	case o.Idle == a.Name, o.Idle == "" && !p.state.Claim.covers(b) && o.isIdle(p.target, a, b):
 		p.next, p.other = a, b
 	}
@@ -128,23 +132,39 @@ func (o Options) isIdle(t target, c, other *v1alpha1.Credential) bool {
 	return o.Idle == c.Name || !client.MayBeInUse(c) || t.state.Previous.isCurrent(c) || t.state.Claim.covers(c) || restoredTogether
 }
 
-// isRecent reports whether the Secret holds a valid password that is younger than IfOlder.
-func (o Options) isRecent(p plan, held *v1alpha1.Credential, now time.Time) bool {
-	active, intact := p.state.Active, !p.modified && len(p.password()) > 0
-	switch {
-	case active.ID == "": // filled by hand, unless the pods show that a switch has written it
+// isRecent reports whether the Secret holds a valid password that is younger than IfOlder. If the password is young
+// enough but may not be valid, doubt says why.
+func (o Options) isRecent(p plan, held *v1alpha1.Credential, now time.Time) (recent bool, doubt string) {
+	active, recorded := p.state.Active, p.state.Active.ID != ""
+	if !recorded { // filled by hand, unless the pods show that a switch has written it
 		active = passwordOf(held)
-		intact = intact && !slices.ContainsFunc(p.consumers, func(c consumer) bool { return c.mintID != "" })
-	case p.state.Digest == "" && len(p.secret.ManagedFields) > 0:
-		intact = intact && p.passwordWriter().Manager == fieldManager
 	}
-	if o.URI != nil {
-		uri, err := url.Parse(string(p.secret.Data[o.URIKey]))
-		intact = intact && err == nil && uri.User.String() == url.UserPassword(p.username(), string(p.password())).String()
+	if o.IfOlder <= 0 || now.Sub(active.At) >= o.IfOlder {
+		return false, ""
 	}
-	applied := !reportsStatus(held) || held.Status.Engine.State == v1alpha1.EngineApplied
-	valid := intact && applied && active.isCurrent(held) && held.Status.Password.Origin == v1alpha1.OriginMinted
-	return o.IfOlder > 0 && valid && p.state.Claim.Run == "" && now.Sub(active.At) < o.IfOlder
+	dependsOnWriter := recorded && p.state.Digest == "" && len(p.secret.ManagedFields) > 0
+	switch {
+	case p.modified || len(p.password()) == 0:
+		doubt = "its password was changed or removed"
+	case !recorded && slices.ContainsFunc(p.consumers, func(c consumer) bool { return c.mintID != "" }):
+		doubt = "it has lost the record of its last switch"
+	case dependsOnWriter && p.passwordWriter().Manager != fieldManager:
+		doubt = fmt.Sprintf("its password was last written by %q, and the last switch recorded no digest to compare it with", p.passwordWriter().Manager)
+	case o.URI != nil && !p.hasLoginInURI(o.URIKey):
+		doubt = fmt.Sprintf("its key %q does not hold a URI with the current login", o.URIKey)
+	case !active.isCurrent(held) || held.Status.Password.Origin != v1alpha1.OriginMinted:
+		doubt = "its password is not a current, minted password of " + held.Name
+	case reportsStatus(held) && held.Status.Engine.State != v1alpha1.EngineApplied:
+		doubt = "the engine has not applied the password of " + held.Name
+	case p.state.Claim.Run != "":
+		doubt = "an earlier run did not finish"
+	}
+	return doubt == "", doubt
+}
+
+func (t target) hasLoginInURI(key string) bool {
+	uri, err := url.Parse(string(t.secret.Data[key]))
+	return err == nil && uri.User.String() == url.UserPassword(t.username(), string(t.password())).String()
 }
 
 // missedRestart reports whether the last switch left out a workload that this run restarts.

@@ -60,7 +60,10 @@ func Switch(ctx context.Context, config *rest.Config, options Options) error {
 	var minted v1alpha1.MintStatus
 	err = retryOnConflict(func() (err error) {
 		switch p, err = s.plan(ctx); {
-		case err != nil || p.notDue || s.DryRun:
+		case err != nil:
+		case p.notDue:
+			err = s.removeLeftoverRollback(ctx, p.target)
+		case s.DryRun:
 		case p.restore != nil:
 			err = s.abort(ctx, p)
 		case !p.written:
