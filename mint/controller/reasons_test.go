@@ -14,6 +14,6 @@ func TestReleasedReasonsKeepTheirNames(t *testing.T) {
 		reasonReady, reasonNotEnrolled, reasonKindNotServed, reasonNameConflict, reasonProgressing, reasonFailed, reasonNotServed,
 		reasonSourceFailed, reasonRefused, reasonTooMany, reasonUndeclared, reasonForeignSecret, reasonForeignRole, reasonGrantRefused,
 		reasonFormatFailed, reasonKeptByChart, reasonNotInValues, reasonTakenAway, reasonStillWorks, reasonRemoved, reasonNotSeeded,
-		reasonPasswordChanged,
+		reasonPasswordChanged, reasonNotGranted, reasonBootstrapOwner, reasonMintRequired, reasonWeakerFormat,
 	})
 }

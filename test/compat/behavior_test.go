@@ -96,7 +96,7 @@ func TestReleasedBehaviorCoversEveryCommand(t *testing.T) {
 			recorded.WriteString(c.Run + " \n" + c.Stdout)
 		}
 	}
-	for _, program := range []string{"mintlog", "kubectl-credentials"} {
+	for _, program := range []string{"mintlog", "mintlog-audit", "kubectl-credentials"} {
 		surface.Check(t, program, func(item string) bool {
 			isCommand := !strings.Contains(" "+item, " -") && !strings.HasPrefix(item, "completion ")
 			return !isCommand || strings.Contains(recorded.String(), strings.TrimSpace(program+" "+item)+" ")

@@ -1,5 +1,5 @@
 # The commands that TestRecordBehavior runs, in order, on a release's stored data. See README.md and behavior.Case.
-# They run in a copy of testdata/<release>/input. Both programs have their own name in PATH.
+# They run in a copy of testdata/<release>/input. The programs have their own names in PATH.
 
 # Without a cluster.
 - {run: mintlog version}
@@ -37,6 +37,27 @@
 - {run: kubectl-credentials list --kubeconfig absent}
 - {run: kubectl-credentials ui --kubeconfig absent --no-browser}
 
+# The offline program, and exposure without a cluster. A later release may add CHECK rows.
+- {run: mintlog-audit version}
+- {run: mintlog-audit no-such-command}
+- {run: mintlog-audit completion bash}
+- {run: mintlog-audit check secrets.log -o json, output: json}
+- {run: mintlog-audit who secret/smtp -n shop --log exposure.log -o json, output: json}
+- {run: mintlog-audit who secret/smtp -n shop --log exposure.log -o csv, output: csv}
+- {run: mintlog-audit who secret/smtp -n shop --log exposure.log --since 2026-12-01 --strict}
+- {run: mintlog-audit who --log changes.log -o json, output: json}
+- {run: mintlog-audit who}
+- {run: mintlog-audit exposure maria --log exposure.log -o json, output: json, key: name, varies: [notes]}
+- {run: mintlog-audit exposure --token 94aec9fb --log exposure.log -n shop -o json, output: json, key: name, varies: [notes]}
+- {run: mintlog-audit exposure maria --log exposure.log --since 2026-12-01 -o json, output: json, key: name, varies: [notes, detail, remedy]}
+- {run: "mintlog-audit exposure maria --log exposure.log -o csv | grep -E '^(ACTION|Rotate),'", output: csv}
+- {run: mintlog-audit exposure maria --log exposure.log --exit-code}
+- {run: mintlog-audit exposure tom --log exposure.log --exit-code}
+- {run: mintlog-audit exposure tom --log exposure.log --since 2026-12-01 --exit-code}
+- {run: mintlog-audit exposure maria}
+- {run: mintlog-audit exposure maria --log absent.log}
+- {run: mintlog exposure maria --log exposure.log --kubeconfig absent -o json, output: json, key: name, varies: [notes, coverage]}
+
 # Components refuse an incomplete configuration.
 - {run: mintlog all}
 - {run: mintlog accounts --kubeconfig absent}
@@ -67,6 +88,7 @@
 - {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
 - {run: mintlog verify $SINCE --strict}
 - {run: mintlog verify $SINCE --cluster other}
+- {run: mintlog who $SINCE --strict}
 
 # The credentials API.
 - {run: kubectl-credentials list -o json, as: jane, output: json, varies: [resourceVersion]}
@@ -80,6 +102,29 @@
 - {run: kubectl-credentials wait postgres-orders.minted --for attributed, as: jane}
 - {run: kubectl-credentials wait postgres-orders.minted --for applied --timeout 1s, as: jane}
 - {run: kubectl get accountsets orders -o json, output: json, varies: [resourceVersion, managedFields, message]}
+- run: kubectl-credentials list --by jane --sort-by name -o csv | sed -E 's/^(([^,]*,){5})[0-9]+,/\1DAYS,/'
+  as: jane
+  output: csv
+- {run: kubectl-credentials list --older-than 1s --exit-code, as: jane}
+- {run: kubectl-credentials list --older-than 36500d --by nobody --exit-code, as: jane}
+
+# The namespace that is enrolled by name, and exposure with the Credential view.
+- {run: kubectl-credentials list -n shop -o json, output: json, varies: [resourceVersion]}
+- {run: 'kubectl get accountsets orders -n shop -o json', output: json, varies: [resourceVersion, managedFields, message]}
+- {run: mintlog enroll shop --accounts orders.extra --add --dry-run}
+- {run: mintlog enroll shop --accounts orders}
+- {run: mintlog exposure olga -n shop $SINCE -o json, output: json, key: name, varies: [notes, coverage]}
+- {run: "mintlog exposure olga -n shop $SINCE -o csv | grep -E '^(ACTION|Rotate),'", output: csv}
+- {run: mintlog exposure olga -n shop $SINCE --exit-code}
+
+# The accepted loss is withdrawn, and accepted again.
+- {run: mintlog gaps accept}
+- {run: kubectl annotate -n mintlog configmap mintlog-seals credentials.cozystack.io/accepted-gaps-}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
+- {run: mintlog verify $SINCE --strict}
+- {run: mintlog gaps accept 000000000000 --reason lost}
+- run: mintlog gaps accept $(mintlog gaps -o json | sed -E 's/.*"id":"([^"]+)".*/\1/') --reason lost
+- {run: mintlog gaps -o json, output: json, varies: [acceptedAt]}
 
 # A history that is computed again is stored as the release stored it, so that the release's verify accepts it.
 - {run: kubectl annotate secret postgres-orders.restored.account postgres-orders.minted.account credentials.cozystack.io/history-}
@@ -93,11 +138,11 @@
     kubectl -s $MINTLOG_VICTORIALOGS create --raw '/insert/jsonline?_stream_fields=log_source,stage,verb' -f contradicting-row.json &&
     kubectl -s $MINTLOG_VICTORIALOGS get --raw /internal/force_flush
 - {run: mintlog who $SINCE postgres-orders.minted -o json, output: json}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, acceptedAt]}
 
 # An account that verify cannot check.
 - {run: kubectl annotate --overwrite secret postgres-orders.patched.account credentials.cozystack.io/ledger=broken}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, acceptedAt]}
 - {run: kubectl-credentials history postgres-orders.patched -o json, as: jane, output: json, varies: [resourceVersion, message]}
 
 # Administration.
@@ -130,6 +175,7 @@
   output: text
 - {run: kubectl-credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders --settle 1ms --if-older 36500d}
 - {run: kubectl-credentials switch orders.blue --to-secret orders-db}
+- {run: kubectl-credentials revoke orders.green --if-older 36500d --yes}
 - {run: kubectl-credentials mint postgres-orders.unread, as: jane}
 - {run: kubectl-credentials mint postgres-orders.unread --yes, as: ivan}
 - {run: kubectl-credentials mint absent.account --yes, as: jane}

@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/test/natsserver"
@@ -29,7 +30,7 @@ import (
 const (
 	stateDirectory  = "state"            // streams, evidence, heartbeat, checkpoint and a throwaway signing key
 	auditLogFile    = "audit.log"        // the log that the checkpoint points into; earlier events have rotated away
-	objectsFile     = "objects.json"     // Secrets, grants, applications, a Deployment and mintlog's ConfigMaps
+	objectsFile     = "objects.json"     // Secrets, grants, applications, a Deployment, a Namespace and mintlog's ConfigMaps
 	rowsFile        = "rows.jsonl"       // everything in VictoriaLogs
 	credentialsFile = "credentials.json" // what the release's API showed
 	whoFile         = "who.jsonl"        // what its "who -o json" printed
@@ -45,7 +46,20 @@ const (
 
 	// Since 0.3.0: an AccountSet whose switch from blue to green has written the target Secret and awaits the rollout.
 	blue, green = "orders.blue", "orders.green"
+
+	// Since 0.4.0: an AccountSet in a namespace that is enrolled by name. olga minted both logins.
+	namedNamespace = "shop"
+	named          = "orders.app"
+	mintRequired   = "orders.reports" // its Secret was deleted after the mint
 )
+
+// acceptedReason is why the fixture's gap was accepted, since 0.4.0.
+const acceptedReason = "the node lost its disk"
+
+// atLeast reports whether the release that first wrote a fixture is the given one or later.
+func atLeast(fixture, release string) bool {
+	return version.MustParseGeneric(fixture).AtLeast(version.MustParseGeneric(release))
+}
 
 // An installation is "mintlog all" with its files in one directory.
 type installation struct {
@@ -82,6 +96,13 @@ func (i *installation) start(binary string, more ...string) *process.Process {
 	require.NoError(i.t, err)
 	i.t.Cleanup(started.Kill)
 	return started
+}
+
+// kubectl runs in tenant-acme, unless the line names another namespace.
+func (i *installation) kubectl(person, line string) []byte {
+	out, err := i.Output(i.t.Context(), person, "kubectl", strings.Fields("--namespace="+sandbox.TenantAcme+" "+line)...)
+	require.NoError(i.t, err)
+	return []byte(out)
 }
 
 func post(t *testing.T, client *http.Client, url string, body []byte) {

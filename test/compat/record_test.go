@@ -11,12 +11,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -26,6 +28,7 @@ import (
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/sandbox/process"
 	"github.com/mintlog/mintlog/test/victorialogs"
 	"github.com/mintlog/mintlog/test/wait"
 )
@@ -47,16 +50,21 @@ func TestRecord(t *testing.T) {
 	i := newRecorder(t)
 	release := i.start(binary, withoutPolicies)
 	i.changePasswords()
-	if hasAccountSets(name) {
+	if atLeast(name, "0.3.0") {
 		i.interruptSwitch(filepath.Join(filepath.Dir(binary), "kubectl-credentials"))
 		i.sendVariedRequests()
 	}
-	require.NoError(t, release.Stop())
-	require.NoError(t, os.Truncate(i.path(auditLogFile), 0))
-	require.NoError(t, i.RestartAll(t.Context(), release))
+	if atLeast(name, "0.4.0") {
+		i.enrollByName(binary)
+		i.awaitChangeRowsAnnounced()
+	}
+	i.loseLog(release)
 	i.sendWebhookBatch()
 	i.change(sandbox.Call{Person: sandbox.Jane, Path: unread + "/mint"})
 	time.Sleep(heartbeatAndSealsWritten)
+	if atLeast(name, "0.4.0") {
+		i.acceptLoss(binary)
+	}
 	i.write(credentialsFile, i.kubectl(sandbox.Jane, "get credentials -o json"))
 	printed, err := i.releaseCommand(binary, "who", "-o", "json").Output()
 	require.NoError(t, err)
@@ -124,6 +132,51 @@ spec:
 	require.Error(t, second.Wait())
 }
 
+// enrollByName leaves one login minted and one MintRequired.
+func (i *installation) enrollByName(binary string) {
+	t, ctx := i.t, i.t.Context()
+	i.kubectl(sandbox.ClusterAdmin, "create namespace "+namedNamespace)
+	printed, err := i.releaseCommand(binary, "enroll", namedNamespace, "--accounts="+named+","+mintRequired).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	credentials, err := i.ApplyAccountSet(ctx, namedNamespace, "Postgres", "orders", "app", "reports")
+	require.NoError(t, err)
+	for _, credential := range credentials {
+		status, err := i.Mint(ctx, sandbox.Call{Person: sandbox.Olga, Namespace: namedNamespace, Path: credential + "/mint"})
+		require.NoError(t, err)
+		require.NoError(t, i.AwaitNamed(ctx, sandbox.Call{Person: sandbox.Olga, Namespace: namedNamespace, Path: credential}, status.ID, sandbox.Olga))
+	}
+	i.kubectl(sandbox.Ivan, "delete secret "+mintRequired+".account --namespace="+namedNamespace)
+	i.awaitNamedReason("MintRequired")
+}
+
+// awaitChangeRowsAnnounced waits until verify requires a row for every change so far. That takes the attribution deadline.
+func (i *installation) awaitChangeRowsAnnounced() {
+	now := time.Now()
+	i.change(sandbox.Call{Person: sandbox.Jane, Path: minted + "/revoke"}) // the announcement ends at the newest batch
+	require.EventuallyWithT(i.t, func(t *assert.CollectT) {
+		announced := i.kubectl(sandbox.ClusterAdmin, "get configmap mintlog-seals --namespace="+sandbox.Namespace+` -o jsonpath={.data.change-rows\.json}`)
+		assert.True(t, parse[struct{ Until time.Time }](i.t, announced).Until.After(now), "announced: %s", announced)
+	}, patience, pollInterval)
+}
+
+// loseLog causes a gap.
+func (i *installation) loseLog(server *process.Process) {
+	require.NoError(i.t, server.Stop())
+	require.NoError(i.t, os.Truncate(i.path(auditLogFile), 0))
+	require.NoError(i.t, i.RestartAll(i.t.Context(), server))
+}
+
+// acceptLoss accepts the gap of loseLog.
+func (i *installation) acceptLoss(binary string) {
+	require.EventuallyWithT(i.t, func(t *assert.CollectT) {
+		listed, err := i.releaseCommand(binary, "gaps", "-o", "json").Output()
+		require.NoError(t, err)
+		require.NotEmpty(t, listed)
+		printed, err := i.releaseCommand(binary, "gaps", "accept", parse[struct{ ID string }](i.t, listed).ID, "--reason="+acceptedReason).CombinedOutput()
+		require.NoError(t, err, "%s", printed)
+	}, patience, pollInterval)
+}
+
 func (i *installation) changePasswords() {
 	t, ctx := i.t, i.t.Context()
 	require.NoError(t, i.LayAPI(ctx))
@@ -181,24 +234,20 @@ func (i *installation) sendWebhookBatch() {
 	post(i.t, client, config.Host, []byte(`{"kind":"EventList","apiVersion":"audit.k8s.io/v1","items":[]}`))
 }
 
-func (i *installation) kubectl(person, line string) []byte {
-	out, err := i.Output(i.t.Context(), person, "kubectl", strings.Fields("--namespace="+sandbox.TenantAcme+" "+line)...)
-	require.NoError(i.t, err)
-	return []byte(out)
-}
-
 func (i *installation) write(name string, content []byte) {
 	require.NoError(i.t, os.WriteFile(i.path(name), content, 0o600))
 }
 
+// savedObjects matches KIND/NAME.
+var savedObjects = regexp.MustCompile(`orders|^ConfigMap/mintlog-|^Role(Binding)?/mintlog-named|^Namespace/` + namedNamespace + `$`)
+
 func (i *installation) save(name string) {
 	t := i.t
 	var objects []*unstructured.Unstructured
-	for _, resources := range []string{"helmreleases,accountsets,deployments,secrets,roles,rolebindings", "configmaps --namespace=" + sandbox.Namespace} {
-		for _, object := range parse[struct{ Items []*unstructured.Unstructured }](t, i.kubectl(sandbox.ClusterAdmin, "get -o json "+resources)).Items {
-			if strings.Contains(object.GetName(), "orders") || object.GetKind() == "ConfigMap" && strings.HasPrefix(object.GetName(), "mintlog-") {
-				objects = append(objects, object)
-			}
+	listed := i.kubectl(sandbox.ClusterAdmin, "get -A -o json --show-managed-fields namespaces,helmreleases,accountsets,deployments,secrets,roles,rolebindings,configmaps")
+	for _, object := range parse[struct{ Items []*unstructured.Unstructured }](t, listed).Items {
+		if savedObjects.MatchString(object.GetKind() + "/" + object.GetName()) {
+			objects = append(objects, object)
 		}
 	}
 	i.write(objectsFile, encode(t, objects))

@@ -46,6 +46,9 @@ func TestStoredDataOpensWhole(t *testing.T) {
 			i.unpack(fixture)
 			i.restoreObjects()
 			archive := i.restoreArchive()
+			if atLeast(release, "0.4.0") {
+				i.clearNamedStatus()
+			}
 
 			i.start(i.Binary(), "--victorialogs="+archive).Kill() // at whatever point the upgrade has reached
 			current := i.start(i.Binary(), "--victorialogs="+archive)
@@ -54,6 +57,13 @@ func TestStoredDataOpensWhole(t *testing.T) {
 			i.checkWho(archive, release)
 			i.checkVerify(archive)
 			i.checkRestoredSeries()
+			if atLeast(release, "0.4.0") {
+				i.checkChangeRows(archive)
+				i.checkAcceptedLoss()
+				i.checkNamedAccess()
+				i.checkMintRequired()
+				i.checkSwitchCanBeAborted()
+			}
 			require.NoError(t, current.Stop())
 			i.checkGaps()
 			assert.NotContains(t, string(readFile(t, current.LogFile())), "checkpoint cannot be used")
@@ -108,7 +118,7 @@ func (i *installation) awaitHistories(release string) {
 	if strings.Contains(release, "-then-") {
 		writers[patched] = slices.Insert(writers[patched], 0, sandbox.TenantRoot)
 	}
-	if hasAccountSets(release) {
+	if atLeast(release, "0.3.0") {
 		writers[blue], writers[green] = nil, nil
 	}
 	recorded := parse[v1alpha1.CredentialList](i.t, readFile(i.t, i.path(credentialsFile))).Items
@@ -132,10 +142,6 @@ func (i *installation) awaitHistories(release string) {
 			assert.Equal(t, "sha256", shown.Spec.NextFormat)
 		}, patience, 100*time.Millisecond)
 	}
-}
-
-func hasAccountSets(release string) bool {
-	return !strings.HasPrefix(release, "0.1.0") && release != "0.2.0"
 }
 
 // awaitArchived waits until the write that the release had not read is in the archive, and its seal is recorded.

@@ -37,6 +37,7 @@ func parse[T any](t *testing.T, text []byte) (value T) {
 func TestEveryKindOfReleasedItemHasACheck(t *testing.T) {
 	assert.ElementsMatch(t, slices.Collect(maps.Keys(surface.Released(t))), []string{
 		"mintlog", "metric", // in cmd/mintlog
+		"mintlog-audit",                        // in cmd/mintlog-audit
 		"kubectl-credentials", "alias", "exit", // in cmd/kubectl-credentials
 		"reason",    // in mint/controller and mint/kms
 		"fluentbit", // in cmd/fluentbit/abi
