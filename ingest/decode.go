@@ -10,7 +10,7 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -137,7 +137,7 @@ func (s *Selection) decode(line []byte) (event.Event, bool, error) {
 	if !decodeCompact(line, &e) {
 		e, err = unmarshal(line)
 	}
-	if err == nil && e.ObjectRef == nil && rawjson.Get(line, "objectRef.resource", "objectRef_resource") != nil {
+	if err == nil && e.ObjectRef == nil && jsonscan.Get(line, "objectRef.resource", "objectRef_resource") != nil {
 		err = &DecodeError{Reason: Incomplete, Detail: "objectRef was flattened"}
 	}
 	if err != nil || !s.matches(&e) {
@@ -177,7 +177,7 @@ var lenient = jsonv2.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.Allow
 func withoutBodies(line []byte) []byte {
 	var bare []byte
 	copied := 0
-	for name, value := range rawjson.Members(line) {
+	for name, value := range jsonscan.Members(line) {
 		if string(name) == "requestObject" || string(name) == "responseObject" {
 			start := cap(line) - cap(value) // value is a slice of line
 			bare = append(append(bare, line[copied:start]...), "null"...)

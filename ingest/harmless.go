@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -17,10 +17,10 @@ func isHarmless(text []byte) bool {
 	if !isOneValue(text) && bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
 		return false // after a crash, another event follows on the same line
 	}
-	if code := rawjson.Get(rawjson.Get(text, "responseStatus"), "code"); len(code) == len("400") && code[0] == '4' {
+	if code := jsonscan.Get(jsonscan.Get(text, "responseStatus"), "code"); len(code) == len("400") && code[0] == '4' {
 		return true
 	}
-	verb, stage, ref := rawjson.Text(text, "verb"), rawjson.Text(text, "stage"), rawjson.Get(text, "objectRef")
+	verb, stage, ref := jsonscan.Text(text, "verb"), jsonscan.Text(text, "stage"), jsonscan.Get(text, "objectRef")
 	switch {
 	case verb == "" || stage == "":
 		return false
@@ -30,19 +30,19 @@ func isHarmless(text []byte) bool {
 		return false
 	}
 	for _, name := range []string{"apiVersion", "namespace", "name"} {
-		if len(rawjson.Get(ref, name)) > maxQuotedName {
+		if len(jsonscan.Get(ref, name)) > maxQuotedName {
 			return true // no such object can exist
 		}
 	}
-	return !matches(&event.Event{Verb: verb, Stage: event.Stage(stage), UserAgent: rawjson.Text(text, "userAgent"), ObjectRef: &event.ObjectRef{
-		APIGroup: rawjson.Text(ref, "apiGroup"), Resource: rawjson.Text(ref, "resource"), Subresource: rawjson.Text(ref, "subresource"),
-		Namespace: rawjson.Text(ref, "namespace"), Name: rawjson.Text(ref, "name"),
+	return !matches(&event.Event{Verb: verb, Stage: event.Stage(stage), UserAgent: jsonscan.Text(text, "userAgent"), ObjectRef: &event.ObjectRef{
+		APIGroup: jsonscan.Text(ref, "apiGroup"), Resource: jsonscan.Text(ref, "resource"), Subresource: jsonscan.Text(ref, "subresource"),
+		Namespace: jsonscan.Text(ref, "namespace"), Name: jsonscan.Text(ref, "name"),
 	}})
 }
 
 func isOneValue(text []byte) bool {
 	text = bytes.TrimSpace(text)
-	length, _ := rawjson.Skip(text)
+	length, _ := jsonscan.Skip(text)
 	return length == len(text)
 }
 

@@ -3,27 +3,27 @@ package ingest
 import (
 	"bytes"
 
-	"github.com/mintlog/mintlog/internal/search"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 // A Selection says which events of a log are wanted.
 type Selection struct {
-	words    *search.Set            // a line without any is not decoded; nil: every line is
+	words    *jsonscan.Set          // a line without any is not decoded; nil: every line is
 	excludes func(line []byte) bool // optional, and cheaper than decoding
 	harmless func(text []byte) bool // optional: rules out an event that is truncated or too large
 	matches  func(*event.Event) bool
 }
 
 var (
-	kmsWord = search.Word{Text: event.KMSGroup, Rare: len("secret")}
+	kmsWord = jsonscan.Word{Text: event.KMSGroup, Rare: len("secret")}
 
 	// Streamed selects the events that ingest publishes. It includes no read.
 	Streamed = &Selection{
-		words: search.New(kmsWord,
-			search.Word{Text: event.Group, Rare: len("credential")},
-			search.Word{Text: event.AccountSecretSuffix + `"`},
-			search.Word{Text: "deletecollection", Rare: len("del")}),
+		words: jsonscan.NewSet(kmsWord,
+			jsonscan.Word{Text: event.Group, Rare: len("credential")},
+			jsonscan.Word{Text: event.AccountSecretSuffix + `"`},
+			jsonscan.Word{Text: "deletecollection", Rare: len("del")}),
 		excludes: func(line []byte) bool { return !likely(line) && isOthers(line) },
 		harmless: isHarmless,
 		matches:  matches,
@@ -31,7 +31,7 @@ var (
 
 	// SecretRequests selects every request for a Secret, a KMSSecret or a credential, at any stage.
 	SecretRequests = &Selection{
-		words: search.New(kmsWord, search.Word{Text: `"secrets"`}, search.Word{Text: `"` + event.Resource + `"`}),
+		words: jsonscan.NewSet(kmsWord, jsonscan.Word{Text: `"secrets"`}, jsonscan.Word{Text: `"` + event.Resource + `"`}),
 		matches: func(e *event.Event) bool {
 			o := e.ObjectRef
 			return o != nil && (o.Resource == "secrets" && o.APIGroup == "" || o.Resource == event.Resource || o.APIGroup == event.KMSGroup)

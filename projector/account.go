@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -49,7 +49,7 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 		}
 	}
 	l.metrics.folds.Inc()
-	if patched, err := l.store(ctx, secret, Fold(a, l.withoutContested(a, events, fresh), l.own), directwrites.Encode(a.directWrites(events, l.own))); !patched {
+	if patched, err := l.store(ctx, secret, Fold(a, l.withoutContested(a, events, fresh), l.own), annotation.EncodeWrites(a.directWrites(events, l.own))); !patched {
 		return err
 	}
 	l.metrics.patches.Inc()

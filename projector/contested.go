@@ -3,7 +3,7 @@ package projector
 import (
 	"slices"
 
-	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -16,7 +16,7 @@ import (
 func (l *Loop) withoutContested(a Account, evidence, fresh []event.Event) []event.Event {
 	for _, entry := range a.Ledger.Entries {
 		related := func(e event.Event) bool { return match.Relate(a.Ledger, entry, e) != match.Unrelated }
-		wasReplayed := slices.ContainsFunc(fresh, func(e event.Event) bool { return e.Source == replayed.Source && related(e) })
+		wasReplayed := slices.ContainsFunc(fresh, func(e event.Event) bool { return e.Source == coverage.ReplaySource && related(e) })
 		if !wasReplayed && l.contested(a, entry, evidence) {
 			evidence = slices.DeleteFunc(slices.Clone(evidence), related)
 		}

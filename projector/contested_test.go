@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
@@ -42,8 +42,8 @@ func TestContestedRequest(t *testing.T) {
 		require.NoError(t, s.stream.RecordGap(t.Context(), gap.Gap{Source: gap.Projector, From: until.Add(-time.Minute), Until: until, FoundAt: until}))
 	}
 	replay := func(s scene, e event.Event) {
-		e.Source = replayed.Source
-		require.NoError(s.t, s.stream.Publish(replayed.NewRun(s.t.Context()), []event.Event{e}))
+		e.Source = coverage.ReplaySource
+		require.NoError(s.t, s.stream.Publish(coverage.NewReplay(s.t.Context()), []event.Event{e}))
 	}
 
 	t.Run("nobody is named while the other request can still end", func(t *testing.T) {

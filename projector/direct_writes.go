@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
@@ -53,14 +53,14 @@ func (l *Loop) syncConfirmedWrites(ctx context.Context, a Account, known []event
 }
 
 // directWrites lists the confirmed writes and, if the password was overwritten, every other write that may have done so.
-func (a Account) directWrites(events []event.Event, own []string) (writes []directwrites.Write) {
+func (a Account) directWrites(events []event.Event, own []string) (writes []annotation.Write) {
 	events = a.readable(events)
 	listed := a.confirmedWrites(events, own)
 	if !a.StoredMatches {
 		listed = a.readable(slices.Concat(listed, a.outOfBand(events, own)))
 	}
 	for _, e := range newest(history.MaxEntries, listed, func(event.Event) bool { return true }) {
-		writes = append(writes, directwrites.Write{At: e.StageTimestamp, By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
+		writes = append(writes, annotation.Write{At: e.StageTimestamp, By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
 	}
 	return writes
 }
@@ -69,22 +69,22 @@ func (a Account) directWrites(events []event.Event, own []string) (writes []dire
 // policy of a release before 0.4.0 rejects the direct writes, which must not hold up the history.
 func (l *Loop) store(ctx context.Context, secret *corev1.Secret, folded history.History, writes string) (patched bool, err error) {
 	next := maps.Clone(secret.Annotations)
-	if next[directwrites.Annotation] = writes; writes == "" {
-		delete(next, directwrites.Annotation)
+	if next[annotation.DirectWrites] = writes; writes == "" {
+		delete(next, annotation.DirectWrites)
 	}
 	log := l.log.With("namespace", secret.Namespace, "credential", strings.TrimSuffix(secret.Name, event.AccountSecretSuffix))
-	annotation, dropped := fit(folded, next)
+	encoded, dropped := fit(folded, next)
 	if dropped > 0 {
 		log.Warn("history truncated to fit the Secret's annotation size limit", "dropped", dropped)
 	}
-	storedWrites := secret.Annotations[directwrites.Annotation]
-	if annotation == secret.Annotations[history.Annotation] && writes == storedWrites {
+	storedWrites := secret.Annotations[annotation.DirectWrites]
+	if encoded == secret.Annotations[history.Annotation] && writes == storedWrites {
 		return false, nil
 	}
 	if _, err := history.Parse(secret.Annotations[history.Annotation]); errors.Is(err, history.ErrNewerFormat) {
 		log.Error("replacing a history with one rebuilt from evidence", "error", err)
 	}
-	err = l.write(ctx, secret, map[string]string{history.Annotation: annotation, directwrites.Annotation: writes})
+	err = l.write(ctx, secret, map[string]string{history.Annotation: encoded, annotation.DirectWrites: writes})
 	if !errors.Is(err, errRefused) || writes == storedWrites {
 		return err == nil, err
 	}

@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/test/sandbox"
@@ -78,10 +78,10 @@ func TestDirectWritesAnnotation(t *testing.T) {
 		a.eventually("jane")
 		annotations := a.secret().Annotations
 		assert.Equal(t, history.History{Entries: a.history().Entries}.Encode(), annotations[history.Annotation])
-		assert.Equal(t, []directwrites.Write{{At: reduce(e).StageTimestamp, By: "ivan", ImpersonatedBy: "eve"}}, directwrites.Parse(annotations[directwrites.Annotation]))
+		assert.Equal(t, []annotation.Write{{At: reduce(e).StageTimestamp, By: "ivan", ImpersonatedBy: "eve"}}, annotation.ParseWrites(annotations[annotation.DirectWrites]))
 
 		forged := a.secret()
-		delete(forged.Annotations, directwrites.Annotation)
+		delete(forged.Annotations, annotation.DirectWrites)
 		_, err := b.mint.CoreV1().Secrets(b.namespace).Update(t.Context(), forged, metav1.UpdateOptions{})
 		assert.ErrorContains(t, err, "only the projector may change the history")
 	})
@@ -91,7 +91,7 @@ func TestDirectWritesAnnotation(t *testing.T) {
 			return sandbox.RoundTripper(func(r *http.Request) (*http.Response, error) {
 				if r.Method == http.MethodPatch {
 					body, _ := r.GetBody()
-					if patch, _ := io.ReadAll(body); strings.Contains(string(patch), directwrites.Annotation+`":"`) {
+					if patch, _ := io.ReadAll(body); strings.Contains(string(patch), annotation.DirectWrites+`":"`) {
 						return &http.Response{StatusCode: http.StatusForbidden, Body: http.NoBody, Request: r}, nil
 					}
 				}
@@ -101,7 +101,7 @@ func TestDirectWritesAnnotation(t *testing.T) {
 		b.start()
 		a := b.newAccount("postgres-orders.app")
 		overwrite(b, a)
-		assert.NotContains(t, a.secret().Annotations, directwrites.Annotation)
+		assert.NotContains(t, a.secret().Annotations, annotation.DirectWrites)
 		wait.True(t, func() bool { return strings.Contains(b.log.String(), "upgrade the admission policies") })
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/findings"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -26,8 +26,8 @@ const (
 	// maxAuditIDBytes is more than an audit id has that the mint server takes, which is a UUID.
 	maxAuditIDBytes = 64
 
-	maxUncommitted = 5                   // successes without an entry that are kept and reported, the newest ones
-	maxOutOfBand   = findings.MaxWriters // likewise writes by others
+	maxUncommitted = 5                     // successes without an entry that are kept and reported, the newest ones
+	maxOutOfBand   = annotation.MaxWriters // likewise writes by others
 )
 
 // readable returns those events that can bear on the account, as readable has them, each once and in one order. Some log

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mintlog/mintlog/internal/findings"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -47,7 +47,7 @@ func Fold(account Account, events []event.Event, own []string) history.History {
 	folded.Findings = append(folded.Findings, account.restored(events, own)...)
 	for _, e := range account.uncommitted(events) {
 		operation, _ := e.Operation()
-		folded.Findings = append(folded.Findings, findings.Uncommitted(operation, e.RequestReceivedTimestamp))
+		folded.Findings = append(folded.Findings, annotation.Uncommitted(operation, e.RequestReceivedTimestamp))
 	}
 	if !account.StoredMatches {
 		writes := account.outOfBand(events, own)

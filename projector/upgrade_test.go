@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
@@ -97,7 +97,7 @@ func TestDirectWritesAcrossRollback(t *testing.T) {
 
 			require.NoError(t, loop.recomputeHistories(t.Context(), map[target]bool{}))
 			var listed []string
-			for _, w := range directwrites.Parse(a.secret().Annotations[directwrites.Annotation]) {
+			for _, w := range annotation.ParseWrites(a.secret().Annotations[annotation.DirectWrites]) {
 				listed = append(listed, w.By)
 			}
 			assert.Equal(t, c.want, listed)

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -60,7 +60,7 @@ func (c *connection) open() (*client, error) {
 	}
 	return &client{
 		typed: typed, rest: typed.RESTClient(), config: config, namespace: namespace, warnings: warned,
-		clusterFlags: suggest.Flags(c.flagSet, "cluster", "server", "user"),
+		clusterFlags: cli.ClusterArguments(c.flagSet, "cluster", "server", "user"),
 	}, nil
 }
 

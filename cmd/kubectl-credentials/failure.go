@@ -14,7 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
@@ -100,7 +100,7 @@ func (c call) changes() bool { return c.subresource != "" && !c.dryRun }
 
 // kubectl formats a suggested command for the same cluster.
 func (c call) kubectl(words ...string) string {
-	return "kubectl " + suggest.Command(nil, words...) + c.clusterFlags
+	return "kubectl " + cli.Suggest(nil, words...) + c.clusterFlags
 }
 
 // command formats a suggested plugin command for the same cluster and namespace.

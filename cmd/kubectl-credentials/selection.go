@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/passwordage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -55,7 +55,7 @@ func holders(c *v1alpha1.Credential) []v1alpha1.Writer {
 }
 
 func (s *selection) isUser(w v1alpha1.Writer) bool {
-	return display.IsUser(attribution.Actor{User: w.ImpersonatedBy, ActingAs: w.By}, s.by)
+	return cli.IsUser(attribution.Actor{User: w.ImpersonatedBy, ActingAs: w.By}, s.by)
 }
 
 // compare puts the oldest passwords first: those of unknown age, then the known, then those that have no age.
@@ -178,7 +178,7 @@ func printCSV(out io.Writer, credentials []*v1alpha1.Credential, header bool, no
 		})
 	}
 	for _, row := range rows {
-		if err := display.WriteCSVRow(out, row); err != nil {
+		if err := cli.WriteCSVRow(out, row); err != nil {
 			return written(err)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/exposure"
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 )
 
@@ -14,7 +14,7 @@ func exposureCommand() *cobra.Command {
 	const sources = `It reads only the files of --log. mintlog exposure also checks current passwords.`
 	c := exposure.Command("mintlog-audit", sources, func(_ context.Context, s *exposure.Search) error {
 		s.Notes = append(s.Notes, "The Credential view was not read. For passwords that were minted outside this period, run mintlog exposure.")
-		return flagvalue.Unless(len(s.Logs) > 0, "--log is required")
+		return cli.Unless(len(s.Logs) > 0, "--log is required")
 	})
 	logscan.BindCluster(c.Flags())
 	return c

@@ -8,9 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logcheck"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
@@ -19,7 +18,7 @@ import (
 func main() {
 	printable.SetLocale(os.Getenv)
 	if err := command().Execute(); err != nil {
-		fmt.Fprintln(os.Stderr, "mintlog-audit:", display.Error(err))
+		fmt.Fprintln(os.Stderr, "mintlog-audit:", cli.ErrorText(err))
 		os.Exit(1)
 	}
 }
@@ -34,7 +33,7 @@ clouds and log stores. It reads only the files that you name.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.PersistentPreRun = timespec.WarnRepeated
+	root.PersistentPreRun = cli.WarnRepeated
 	root.AddCommand(who.Command(nil), exposureCommand(), logcheck.Command("mintlog-audit"), &cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the commit",

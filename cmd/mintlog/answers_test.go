@@ -15,10 +15,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/test/victorialogs"
 )
@@ -75,9 +75,9 @@ func asked(t *testing.T, server, output string, width int, f who.Options) string
 	f.Output = output
 	source := &whoArchive{archived: archive.New(server, archive.DefaultCluster, nil)}
 	s := &who.Search{Options: &f, Source: source, Out: &out, Progress: t.Output(), Width: width, Now: night}
-	start, end, err := timespec.Between(f.Since, f.Until, night)
+	start, end, err := cli.Between(f.Since, f.Until, night)
 	require.NoError(t, err)
-	require.NoError(t, s.Answer(t.Context(), changequery.Query{Start: start, End: end, Credential: f.Credential}))
+	require.NoError(t, s.Answer(t.Context(), change.Query{Start: start, End: end, Credential: f.Credential}))
 	for _, r := range out.String() {
 		require.True(t, r == '\n' || unicode.IsPrint(r), "%q", r)
 	}

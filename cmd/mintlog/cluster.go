@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/pager"
 
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -46,7 +46,7 @@ func (f *clusterFlags) bindPerson(flags *pflag.FlagSet) {
 }
 
 // arguments repeats --context and --kubeconfig for a suggested command, each preceded by a space.
-func (f *clusterFlags) arguments() string { return suggest.Flags(f.flags) }
+func (f *clusterFlags) arguments() string { return cli.ClusterArguments(f.flags) }
 
 // A cluster is Kubernetes as somebody may use it.
 type cluster struct {

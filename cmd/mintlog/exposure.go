@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/exposure"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/format"
@@ -106,7 +106,7 @@ func exposureFromArchive(ctx context.Context, s *exposure.Search, where *archive
 		s.Exclude(after)
 	}
 	s.Notes = append(s.Notes, fmt.Sprintf("Searched VictoriaLogs, which has reads from %s to %s. Signatures were not checked.",
-		timespec.Format(s.FirstRead, s.Now.Location(), time.DateTime), timespec.Format(s.LastRead, s.Now.Location(), time.DateTime)))
+		cli.FormatTime(s.FirstRead, s.Now.Location(), time.DateTime), cli.FormatTime(s.LastRead, s.Now.Location(), time.DateTime)))
 	return nil
 }
 

@@ -11,23 +11,23 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // text and span are local types, so that their literals need no field names.
 type (
-	text flagvalue.Text
-	span flagvalue.Duration
+	text cli.Text
+	span cli.Duration
 )
 
-func (t text) Set(given string) error { return flagvalue.Text(t).Set(given) }
-func (t text) String() string         { return flagvalue.Text(t).String() }
-func (t text) Type() string           { return flagvalue.Text(t).Type() }
-func (s span) Set(given string) error { return flagvalue.Duration(s).Set(given) }
-func (s span) String() string         { return flagvalue.Duration(s).String() }
-func (s span) Type() string           { return flagvalue.Duration(s).Type() }
+func (t text) Set(given string) error { return cli.Text(t).Set(given) }
+func (t text) String() string         { return cli.Text(t).String() }
+func (t text) Type() string           { return cli.Text(t).Type() }
+func (s span) Set(given string) error { return cli.Duration(s).Set(given) }
+func (s span) String() string         { return cli.Duration(s).String() }
+func (s span) Type() string           { return cli.Duration(s).Type() }
 
-var oneOf, unless = flagvalue.OneOf, flagvalue.Unless
+var oneOf, unless = cli.OneOf, cli.Unless
 
 // bindOutput adds -o, which is a table for people if it is not given.
 func bindOutput(flags *pflag.FlagSet, output *string) {

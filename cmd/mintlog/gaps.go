@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/gaptext"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
@@ -71,7 +71,7 @@ there within 30 seconds. With -o json it prints one object per line.`,
 			if output == "json" {
 				return printGapsJSON(c.OutOrStdout(), list)
 			}
-			if err = printGaps(c.OutOrStdout(), list); err == nil && len(loss.Outstanding(list)) > 0 {
+			if err = printGaps(c.OutOrStdout(), list); err == nil && len(coverage.Outstanding(list)) > 0 {
 				_, err = fmt.Fprintln(c.OutOrStdout(), "If the events are lost for good, run mintlog gaps accept.")
 			}
 			return err
@@ -106,7 +106,7 @@ func printGapsJSON(out io.Writer, list []gap.Gap) error {
 		text, err := json.Marshal(struct {
 			gap.Gap
 			ID string `json:"id"`
-		}{g, loss.ID(g)})
+		}{g, coverage.LossID(g)})
 		if err != nil {
 			return fmt.Errorf("encode a gap: %w", err)
 		}
@@ -133,7 +133,7 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 		if g.Bytes > 0 {
 			bytes = fmt.Sprint(g.Bytes)
 		}
-		rows = append(rows, []string{state, printable.Name(g.Source), gaptext.Start(g), utc(g.End()), bytes, utc(g.FoundAt), gaptext.Reason(g)})
+		rows = append(rows, []string{state, printable.Name(g.Source), cli.GapStart(g), utc(g.End()), bytes, utc(g.FoundAt), cli.GapReason(g)})
 	}
 	if err := printable.WriteTable(out, rows); err != nil {
 		return err
@@ -146,7 +146,7 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 func remedy(list []gap.Gap) string {
 	var since, until time.Time
 	open, beginless := 0, 0
-	for _, g := range loss.Outstanding(list) {
+	for _, g := range coverage.Outstanding(list) {
 		from, end := g.Window()
 		if open++; from.IsZero() {
 			beginless++

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/gaptext"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/verification"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/gap"
 )
@@ -71,7 +71,7 @@ func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 		return err
 	}
 	if len(ids) == 0 {
-		return f.list(c.OutOrStdout(), loss.Outstanding(open))
+		return f.list(c.OutOrStdout(), coverage.Outstanding(open))
 	}
 	selected, unknown := selectGaps(open, ids)
 	if len(unknown) > 0 {
@@ -85,7 +85,7 @@ func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 		if !g.AcceptedAt.IsZero() {
 			verb = "Already accepted"
 		}
-		if _, err := fmt.Fprintf(c.OutOrStdout(), "%s %s: %s\n", verb, loss.ID(g), gaptext.Describe(g)); err != nil {
+		if _, err := fmt.Fprintf(c.OutOrStdout(), "%s %s: %s\n", verb, coverage.LossID(g), cli.DescribeGap(g)); err != nil {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *installation, ids []st
 
 func selectGaps(gaps []gap.Gap, ids []string) (selected []gap.Gap, unknown []string) {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
-		if i := slices.IndexFunc(gaps, func(g gap.Gap) bool { return loss.ID(g) == id }); i >= 0 {
+		if i := slices.IndexFunc(gaps, func(g gap.Gap) bool { return coverage.LossID(g) == id }); i >= 0 {
 			selected = append(selected, gaps[i])
 		} else {
 			unknown = append(unknown, id)
@@ -133,7 +133,7 @@ func (f *acceptFlags) list(out io.Writer, outstanding []gap.Gap) error {
 	if len(outstanding) == 0 {
 		return fmt.Errorf("there is nothing to accept%s", f.archiveHint())
 	}
-	return errors.Join(gaptext.WriteLosses(out, outstanding), fmt.Errorf("nothing was accepted: pass the IDs of the losses to accept, and --reason%s", f.archiveHint()))
+	return errors.Join(cli.WriteLosses(out, outstanding), fmt.Errorf("nothing was accepted: pass the IDs of the losses to accept, and --reason%s", f.archiveHint()))
 }
 
 func (f *acceptFlags) archiveHint() string {

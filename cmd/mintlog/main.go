@@ -11,10 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logcheck"
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -36,7 +34,7 @@ func main() {
 	}
 }
 
-var shown = display.Error
+var shown = cli.ErrorText
 
 func command() *cobra.Command {
 	root := &cobra.Command{
@@ -51,7 +49,7 @@ kubectl credentials --help.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.PersistentPreRun = timespec.WarnRepeated
+	root.PersistentPreRun = cli.WarnRepeated
 	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verifyCommand())
 	administration := addGroup(root, "Administration Commands:",
 		doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
@@ -73,7 +71,7 @@ func pointToPlugin(_ *cobra.Command, arguments []string) error {
 		return nil
 	}
 	return fmt.Errorf("mint runs the mint server and takes no arguments. To mint a password, use the plugin:\n  %s",
-		suggest.Command(nil, "kubectl", "credentials", "mint", arguments[0]))
+		cli.Suggest(nil, "kubectl", "credentials", "mint", arguments[0]))
 }
 
 func checkCommand() *cobra.Command { return logcheck.Command("mintlog ingest") }

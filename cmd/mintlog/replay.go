@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/gaptext"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest/replay"
 	"github.com/mintlog/mintlog/store/archive"
@@ -147,6 +147,6 @@ func printReplay(out io.Writer, q archive.Query, result replay.Result) {
 		if g.Closed {
 			outcome = "closed"
 		}
-		fmt.Fprintf(out, "%s the gap of %s: %s\n", outcome, gaptext.Extent(g.Gap), g.Reason)
+		fmt.Fprintf(out, "%s the gap of %s: %s\n", outcome, cli.GapExtent(g.Gap), g.Reason)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/mintlog/mintlog/cmd/internal/who"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
@@ -89,21 +89,21 @@ func (s *whoArchive) Refresh(ctx context.Context) {
 	}
 }
 
-func archiveQuery(q changequery.Query) archive.Query {
+func archiveQuery(q change.Query) archive.Query {
 	return archive.Query{Start: q.Start, End: q.End, Namespace: q.Namespace, Credential: q.Credential, KMS: q.KMS}
 }
 
-func (s *whoArchive) Changes(ctx context.Context, q changequery.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error {
+func (s *whoArchive) Changes(ctx context.Context, q change.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error {
 	o.Gaps = s.record.Gaps
 	return s.archived.ListChanges(ctx, archiveQuery(q), archive.ChangeOptions{JoinOptions: o, Own: own, Keys: s.record.TrustedKeys()}, handle)
 }
 
-func (s *whoArchive) Index(ctx context.Context, q changequery.Query) (changequery.Index, error) {
+func (s *whoArchive) Index(ctx context.Context, q change.Query) (change.Index, error) {
 	index, err := s.archived.Index(ctx, archiveQuery(q))
-	return changequery.Index(index), err
+	return change.Index(index), err
 }
 
-func (s *whoArchive) Survey(ctx context.Context, q changequery.Query) (coverage.Archive, error) {
+func (s *whoArchive) Survey(ctx context.Context, q change.Query) (coverage.Archive, error) {
 	known := coverage.Archive{Now: s.Now, Installed: s.record.Created, Gaps: s.record.Gaps, BehindSince: s.record.BehindSince}
 	//lint:ignore SA1019 it is deprecated only for other modules
 	err := s.archived.Survey(ctx, archiveQuery(q), s.record.Heads, &known)
@@ -113,7 +113,7 @@ func (s *whoArchive) Survey(ctx context.Context, q changequery.Query) (coverage.
 	return known, err
 }
 
-func (s *whoArchive) SecretRequests(ctx context.Context, q changequery.Query, name string, handle func(event.Event)) (who.SecretRows, error) {
+func (s *whoArchive) SecretRequests(ctx context.Context, q change.Query, name string, handle func(event.Event)) (who.SecretRows, error) {
 	found, err := s.archived.SecretRequests(ctx, archiveQuery(q), name, handle)
 	return who.SecretRows{Rows: found.Rows, Unreadable: found.Unreadable, HasReads: found.HasReads}, err
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/display"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -78,7 +78,7 @@ func stateOf(c *v1alpha1.Credential, request *crosscheck.Row, now time.Time) (st
 	case c.Status.Password.Origin == v1alpha1.OriginMigrated:
 		return "the migrated password is current.", true
 	}
-	state = "the password of " + display.When(newest.At.Time, now)
+	state = "the password of " + cli.When(newest.At.Time, now)
 	if waiting := c.Status.Password.Waiting; waiting != "" {
 		return state + " has not reached the application: " + printable.Escape(waiting), true
 	}

@@ -11,7 +11,7 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 
 	"github.com/mintlog/mintlog/ingest/textfile"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -32,18 +32,18 @@ func (u *Unwrapper) cloud(record []byte, unwrap func([]byte) error) error {
 // carried returns what a shipper received from the cloud and left undecoded, or nil. Only top-level names identify the
 // shipper, and no client of kube-apiserver chooses those.
 func carried(record []byte) []byte {
-	for name, value := range rawjson.Members(record) {
+	for name, value := range jsonscan.Members(record) {
 		switch string(name) {
 		case "logEvents", "logStream", "logStreamName", "category", "Category": // already decoded
 			return nil
 		case "awslogs": // the event of a Lambda function
 			return value
 		case "payload": // Fluent Bit's Kafka input
-			return rawjson.AppendText(nil, value)
+			return jsonscan.AppendText(nil, value)
 		}
 	}
-	if rawjson.Get(record, "source_type") != nil { // Vector
-		if text := rawjson.AppendText(nil, rawjson.Get(record, "message")); !isEvent(text) {
+	if jsonscan.Get(record, "source_type") != nil { // Vector
+		if text := jsonscan.AppendText(nil, jsonscan.Get(record, "message")); !isEvent(text) {
 			return text
 		}
 	}
@@ -52,7 +52,7 @@ func carried(record []byte) []byte {
 
 // cloudWatch unwraps a subscription message or a log event. Firehose carries a message compressed and in base64.
 func (u *Unwrapper) cloudWatch(record []byte) error {
-	data := rawjson.Get(record, "data")
+	data := jsonscan.Get(record, "data")
 	if data == nil {
 		return u.logEvents(record)
 	}
@@ -73,29 +73,29 @@ func (u *Unwrapper) cloudWatch(record []byte) error {
 
 func (u *Unwrapper) logEvents(record []byte) (first error) {
 	// An EKS log group also has the streams of the other control plane components. A control message has an empty name.
-	if stream := rawjson.Get(record, "logStream", "logStreamName"); stream != nil && !bytes.HasPrefix(stream, []byte(`"kube-apiserver-audit`)) {
+	if stream := jsonscan.Get(record, "logStream", "logStreamName"); stream != nil && !bytes.HasPrefix(stream, []byte(`"kube-apiserver-audit`)) {
 		return nil
 	}
-	list := rawjson.Get(record, "logEvents")
+	list := jsonscan.Get(record, "logEvents")
 	if len(list) == 0 || list[0] != '[' {
-		return u.event(u.text(rawjson.Get(record, "message")))
+		return u.event(u.text(jsonscan.Get(record, "message")))
 	}
-	for element := range rawjson.Elements(list) {
-		first = cmp.Or(first, u.event(u.text(rawjson.Get(element, "message"))))
+	for element := range jsonscan.Elements(list) {
+		first = cmp.Or(first, u.event(u.text(jsonscan.Get(element, "message"))))
 	}
 	return first
 }
 
 // aks unwraps a diagnostic record, or a row of the AzureDiagnostics table.
 func (u *Unwrapper) aks(record []byte) error {
-	switch rawjson.Text(record, "category", "Category") {
+	switch jsonscan.Text(record, "category", "Category") {
 	case "":
 		return ErrMismatch
 	case "kube-audit", "kube-audit-admin":
-		if log := rawjson.Get(rawjson.Get(record, "properties"), "log"); log != nil {
+		if log := jsonscan.Get(jsonscan.Get(record, "properties"), "log"); log != nil {
 			return u.event(u.text(log))
 		}
-		return u.event(u.text(rawjson.Get(record, "log_s")))
+		return u.event(u.text(jsonscan.Get(record, "log_s")))
 	}
 	return nil
 }
@@ -110,28 +110,28 @@ var grpcStatuses = map[string]int{
 
 // gke rebuilds an event from a Cloud Logging entry, which has no stage, groups, query, object UID or exact status.
 func (u *Unwrapper) gke(entry []byte) error {
-	payload := rawjson.Get(entry, "protoPayload")
-	at, err := time.Parse(time.RFC3339Nano, rawjson.Text(entry, "timestamp"))
-	if err != nil || rawjson.Get(entry, "protoPayload", "logName") == nil {
+	payload := jsonscan.Get(entry, "protoPayload")
+	at, err := time.Parse(time.RFC3339Nano, jsonscan.Text(entry, "timestamp"))
+	if err != nil || jsonscan.Get(entry, "protoPayload", "logName") == nil {
 		return ErrMismatch
 	}
-	if rawjson.Text(payload, "serviceName") != "k8s.io" {
+	if jsonscan.Text(payload, "serviceName") != "k8s.io" {
 		return nil
 	}
-	method, caller := rawjson.Text(payload, "methodName"), rawjson.Get(payload, "requestMetadata")
-	identity := rawjson.Get(payload, "authenticationInfo") // an anonymous request has only authoritySelector
+	method, caller := jsonscan.Text(payload, "methodName"), jsonscan.Get(payload, "requestMetadata")
+	identity := jsonscan.Get(payload, "authenticationInfo") // an anonymous request has only authoritySelector
 	e := event.Event{
-		AuditID: cmp.Or(rawjson.Text(rawjson.Get(entry, "operation"), "id"), rawjson.Text(entry, "insertId")),
+		AuditID: cmp.Or(jsonscan.Text(jsonscan.Get(entry, "operation"), "id"), jsonscan.Text(entry, "insertId")),
 		Stage:   event.ResponseComplete, Verb: method[strings.LastIndexByte(method, '.')+1:],
-		User:      event.User{Username: cmp.Or(rawjson.Text(identity, "principalEmail", "principalSubject"), rawjson.Text(identity, "authoritySelector"))},
-		SourceIPs: strings.Fields(rawjson.Text(caller, "callerIp")), UserAgent: rawjson.Text(caller, "callerSuppliedUserAgent"),
-		ObjectRef:                gkeObject(rawjson.Text(payload, "resourceName")),
-		ResponseStatus:           &event.ResponseStatus{Code: cmp.Or(grpcStatuses[rawjson.Text(rawjson.Get(payload, "status"), "code")], 500)},
+		User:      event.User{Username: cmp.Or(jsonscan.Text(identity, "principalEmail", "principalSubject"), jsonscan.Text(identity, "authoritySelector"))},
+		SourceIPs: strings.Fields(jsonscan.Text(caller, "callerIp")), UserAgent: jsonscan.Text(caller, "callerSuppliedUserAgent"),
+		ObjectRef:                gkeObject(jsonscan.Text(payload, "resourceName")),
+		ResponseStatus:           &event.ResponseStatus{Code: cmp.Or(grpcStatuses[jsonscan.Text(jsonscan.Get(payload, "status"), "code")], 500)},
 		RequestReceivedTimestamp: at, StageTimestamp: at,
 	}
-	decision := rawjson.Text(rawjson.Get(entry, "labels"), event.DecisionAnnotation)
-	for check := range rawjson.Elements(rawjson.Get(payload, "authorizationInfo")) {
-		if decision == "" && rawjson.Text(check, "granted") == "true" {
+	decision := jsonscan.Text(jsonscan.Get(entry, "labels"), event.DecisionAnnotation)
+	for check := range jsonscan.Elements(jsonscan.Get(payload, "authorizationInfo")) {
+		if decision == "" && jsonscan.Text(check, "granted") == "true" {
 			decision = "allow"
 		}
 	}

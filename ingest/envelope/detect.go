@@ -5,7 +5,7 @@ import (
 	"errors"
 	"regexp"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // GzipString is how a JSON string starts that holds gzip data in base64.
@@ -77,9 +77,9 @@ func detectDocuments(head []byte) (Shape, bool) {
 
 // formatOf looks only at a record's top-level names, which no client of kube-apiserver chooses.
 func formatOf(record []byte) Format {
-	has := func(names ...string) bool { return rawjson.Get(record, names...) != nil }
+	has := func(names ...string) bool { return jsonscan.Get(record, names...) != nil }
 	holdsEvent := func(value []byte) bool {
-		text := rawjson.AppendText(nil, value)
+		text := jsonscan.AppendText(nil, value)
 		return isEvent(text[PrefixLength(text):])
 	}
 	switch {
@@ -91,11 +91,11 @@ func formatOf(record []byte) Format {
 		return GKE
 	case has("MESSAGE"):
 		return Journald
-	case has("log") && has("stream") && has("time") && !has("logtag", "_p") && isDockerLine(rawjson.Text(record, "log")):
+	case has("log") && has("stream") && has("time") && !has("logtag", "_p") && isDockerLine(jsonscan.Text(record, "log")):
 		return Docker
-	case holdsEvent(rawjson.Get(record, "log")):
+	case holdsEvent(jsonscan.Get(record, "log")):
 		return Log
-	case holdsEvent(rawjson.Get(record, "message", "@message")):
+	case holdsEvent(jsonscan.Get(record, "message", "@message")):
 		return Message
 	}
 	return carriedFormat(record)
@@ -113,9 +113,9 @@ func carriedFormat(record []byte) (format Format) {
 }
 
 func cloudFormat(record []byte) Format {
-	has := func(names ...string) bool { return rawjson.Get(record, names...) != nil }
+	has := func(names ...string) bool { return jsonscan.Get(record, names...) != nil }
 	switch {
-	case has("logEvents", "logStream", "logStreamName"), bytes.HasPrefix(rawjson.Get(record, "data"), []byte(GzipString)):
+	case has("logEvents", "logStream", "logStreamName"), bytes.HasPrefix(jsonscan.Get(record, "data"), []byte(GzipString)):
 		return CloudWatch
 	case has("category", "Category") && has("properties", "log_s"):
 		return AKS

@@ -11,7 +11,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // A Format says where a record holds its event. The zero value is Plain.
@@ -67,13 +67,13 @@ func StartsEvent(text []byte) bool {
 
 // isEvent also accepts events without a kind, as in an EventList, and with their members in any order.
 func isEvent(text []byte) bool {
-	return StartsEvent(text) || rawjson.Get(text, "auditID", "requestReceivedTimestamp", "stageTimestamp") != nil
+	return StartsEvent(text) || jsonscan.Get(text, "auditID", "requestReceivedTimestamp", "stageTimestamp") != nil
 }
 
 // EventTime returns an event's stageTimestamp without decoding the rest, or zero.
 func EventTime(event []byte) time.Time {
 	var t time.Time
-	if t.UnmarshalText(bytes.Trim(rawjson.Get(event, "stageTimestamp"), `"`)) != nil || t.Year() < 1970 || t.Year() > 9998 {
+	if t.UnmarshalText(bytes.Trim(jsonscan.Get(event, "stageTimestamp"), `"`)) != nil || t.Year() < 1970 || t.Year() > 9998 {
 		return time.Time{}
 	}
 	return t.UTC()

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 const (
@@ -154,12 +154,12 @@ func (s *Splitter) emit(depth int) error {
 
 func (s *Splitter) value() (text []byte, depth int, err error) {
 	for {
-		n, depth := rawjson.Skip(s.buffer[s.at:])
+		n, depth := jsonscan.Skip(s.buffer[s.at:])
 		switch {
 		case n > 0:
 			s.at += n
 			return s.buffer[s.at-n : s.at], depth, nil
-		case n == rawjson.Invalid:
+		case n == jsonscan.Invalid:
 			return nil, 0, ErrSyntax
 		case !s.fill():
 			s.at = len(s.buffer)
@@ -187,7 +187,7 @@ func (s *Splitter) begin() byte {
 // peek returns the next byte that is not whitespace, or 0 at the end.
 func (s *Splitter) peek() byte {
 	for ; s.at < len(s.buffer) || s.fill(); s.at++ {
-		if c := s.buffer[s.at]; !rawjson.IsSpace(c) {
+		if c := s.buffer[s.at]; !jsonscan.IsSpace(c) {
 			return c
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // journalLineMax is where journald splits a line by default. Its text output does not mark the pieces.
@@ -51,9 +51,9 @@ func (u *Unwrapper) Record(record []byte) error {
 	case Plain, "":
 		return u.event(record)
 	case Docker, Log:
-		return u.field(record, rawjson.Get(record, "log"))
+		return u.field(record, jsonscan.Get(record, "log"))
 	case Message:
-		return u.field(record, rawjson.Get(record, "message", "@message"))
+		return u.field(record, jsonscan.Get(record, "message", "@message"))
 	case Journald:
 		return u.journal(record)
 	case CloudWatch:
@@ -87,7 +87,7 @@ func (u *Unwrapper) unlessIgnored(text []byte, err error) error {
 }
 
 func (u *Unwrapper) text(value []byte) []byte {
-	u.scratch = rawjson.AppendText(u.scratch[:0], value)
+	u.scratch = jsonscan.AppendText(u.scratch[:0], value)
 	return u.scratch
 }
 
@@ -162,7 +162,7 @@ func (u *Unwrapper) field(record, value []byte) error {
 	}
 	text := u.text(value)
 	partial := u.Format == Docker && !bytes.HasSuffix(text, []byte{'\n'})
-	for name, value := range rawjson.Members(record) {
+	for name, value := range jsonscan.Members(record) {
 		switch string(name) {
 		case "stream":
 			if string(value) == `"stderr"` {
@@ -176,7 +176,7 @@ func (u *Unwrapper) field(record, value []byte) error {
 }
 
 func (u *Unwrapper) journal(record []byte) error {
-	value := rawjson.Get(record, "MESSAGE")
+	value := jsonscan.Get(record, "MESSAGE")
 	if value == nil {
 		return ErrMismatch
 	}
@@ -186,7 +186,7 @@ func (u *Unwrapper) journal(record []byte) error {
 	text := u.text(value)
 	if value[0] == '[' { // a message with unprintable characters is an array of bytes
 		text = text[:0]
-		for number := range rawjson.Elements(value) {
+		for number := range jsonscan.Elements(value) {
 			c, err := strconv.ParseUint(string(number), 10, 8)
 			if err != nil {
 				return ErrMismatch
@@ -194,7 +194,7 @@ func (u *Unwrapper) journal(record []byte) error {
 			text = append(text, byte(c))
 		}
 	}
-	return u.join(text, rawjson.Text(record, "_LINE_BREAK") == "line-max", func(line []byte) error {
+	return u.join(text, jsonscan.Text(record, "_LINE_BREAK") == "line-max", func(line []byte) error {
 		if !StartsEvent(line) {
 			return nil // the unit's other output
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/ingest/internal/parsed"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // restore undoes what a shipper's parser and filters did to an event. It returns any other record as it is.
@@ -23,7 +23,7 @@ func restore(record []byte) []byte {
 
 // recordTime reads the time that Fluent Bit's http output adds, in seconds or ISO 8601. It is zero if there is none.
 func recordTime(record []byte) time.Time {
-	date := rawjson.Text(record, "date")
+	date := jsonscan.Text(record, "date")
 	if seconds, err := strconv.ParseFloat(date, 64); err == nil && seconds > 0 && seconds < math.MaxUint32 {
 		return time.UnixMicro(int64(math.Round(seconds * 1e6)))
 	}

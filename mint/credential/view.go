@@ -12,8 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
-	"github.com/mintlog/mintlog/internal/findings"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/passwordage"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -137,7 +136,7 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 	} else {
 		c.Status.Password.By, c.Status.Password.ImpersonatedBy = c.Status.History[0].By, c.Status.History[0].ImpersonatedBy
 	}
-	for _, w := range directwrites.Parse(secret.Annotations[directwrites.Annotation]) {
+	for _, w := range annotation.ParseWrites(secret.Annotations[annotation.DirectWrites]) {
 		c.Status.DirectWrites = append(c.Status.DirectWrites, v1alpha1.DirectWrite{At: metav1.NewMicroTime(w.At), By: w.By, ImpersonatedBy: w.ImpersonatedBy})
 	}
 	c.Status.Findings = append(c.Status.Findings, v.findings(written, c.Status.History)...)
@@ -256,7 +255,7 @@ func withoutForgottenRequests(all []history.Finding, book ledger.Ledger) []histo
 	var kept []history.Finding
 	forgotten := book.Oldest().Revision - 1
 	for _, f := range slices.Backward(all) {
-		if received, ok := findings.UncommittedAt(f); ok && forgotten > 0 && received.Sub(book.Oldest().At) <= maxSkew {
+		if received, ok := annotation.UncommittedAt(f); ok && forgotten > 0 && received.Sub(book.Oldest().At) <= maxSkew {
 			forgotten--
 		} else {
 			kept = append(kept, f)
@@ -319,7 +318,7 @@ func outOfBand(revision int64, writers []history.Writer, skewed bool) v1alpha1.F
 		finding.Message = "the audit log has a direct write of the Secret by " + names[0]
 	default:
 		finding.Message = "the audit log does not show which write of the Secret set the password; the candidates are " + strings.Join(names, " and ")
-		if len(writers) >= findings.MaxWriters {
+		if len(writers) >= annotation.MaxWriters {
 			finding.Message += `, and any earlier writer that "mintlog who" lists`
 		}
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mintlog/mintlog/internal/directwrites"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
 func TestHolderAndAge(t *testing.T) {
 	written := minted.Add(30 * time.Minute)
 	listed := func(s *corev1.Secret) {
-		s.Annotations[directwrites.Annotation] = directwrites.Encode([]directwrites.Write{{At: written, By: "eve"}})
+		s.Annotations[annotation.DirectWrites] = annotation.EncodeWrites([]annotation.Write{{At: written, By: "eve"}})
 	}
 	for name, c := range map[string]struct {
 		change         func(*corev1.Secret)

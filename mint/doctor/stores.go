@@ -9,7 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -63,12 +63,12 @@ func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
 }
 
 // acceptedLosses returns none if they cannot be read, so that every open gap is reported.
-func (d *Doctor) acceptedLosses(ctx context.Context) loss.Accepted {
-	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, loss.ConfigMapName, metav1.GetOptions{})
+func (d *Doctor) acceptedLosses(ctx context.Context) coverage.Accepted {
+	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, coverage.ConfigMapName, metav1.GetOptions{})
 	if err != nil {
 		return nil
 	}
-	accepted, _ := loss.ParseAccepted(configMap.Annotations)
+	accepted, _ := coverage.ParseAccepted(configMap.Annotations)
 	return accepted
 }
 
@@ -134,7 +134,7 @@ func judgeStream(f streamFacts) []Finding {
 
 func judgeGaps(list []gap.Gap) []Finding {
 	var open []string
-	for _, g := range loss.Outstanding(list) {
+	for _, g := range coverage.Outstanding(list) {
 		from := "the beginning"
 		if !g.From.IsZero() {
 			from = g.From.UTC().Format(time.RFC3339)

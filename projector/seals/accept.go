@@ -10,7 +10,7 @@ import (
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -22,7 +22,7 @@ func Accept(ctx context.Context, configMaps corev1client.ConfigMapInterface, gap
 		if err != nil {
 			return err
 		}
-		accepted, err := loss.ParseAccepted(configMap.Annotations)
+		accepted, err := coverage.ParseAccepted(configMap.Annotations)
 		if err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func Accept(ctx context.Context, configMaps corev1client.ConfigMapInterface, gap
 		if err != nil {
 			return err
 		}
-		metav1.SetMetaDataAnnotation(&configMap.ObjectMeta, loss.Annotation, string(text))
+		metav1.SetMetaDataAnnotation(&configMap.ObjectMeta, coverage.AcceptedAnnotation, string(text))
 		_, err = configMaps.Update(ctx, configMap, metav1.UpdateOptions{})
 		return err
 	})

@@ -18,14 +18,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/mintlog/mintlog/internal/changerow"
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
 // ConfigMapName is the name of the ConfigMap in mintlog's namespace.
-const ConfigMapName = loss.ConfigMapName
+const ConfigMapName = coverage.ConfigMapName
 
 // RevokedKeysAnnotation lists leaked public keys. It is an annotation because the admission policy reserves the data for
 // the projector.
@@ -53,7 +53,7 @@ type Record struct {
 	// BehindSince is the time from which events are waiting for an archiver that is behind. It is zero if it keeps up.
 	BehindSince time.Time
 	// ChangeRows says which changes must have rows. A projector before 0.4.0 removes it.
-	ChangeRows changerow.Span
+	ChangeRows change.Span
 }
 
 // Read returns the record. It is empty if the ConfigMap does not exist.
@@ -72,7 +72,7 @@ func Read(ctx context.Context, configMaps corev1client.ConfigMapInterface) (*Rec
 	if r.Revoked, err = archive.ParsePublicKeys(configMap.Annotations[RevokedKeysAnnotation]); err != nil {
 		return nil, fmt.Errorf("annotation %s of the %s ConfigMap: %w", RevokedKeysAnnotation, ConfigMapName, err)
 	}
-	accepted, err := loss.ParseAccepted(configMap.Annotations)
+	accepted, err := coverage.ParseAccepted(configMap.Annotations)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
@@ -77,13 +77,13 @@ func (r *Recorder) measure(ctx context.Context, configMap *corev1.ConfigMap) err
 		r.unaccepted.Reset()
 		return nil
 	}
-	accepted, invalid := loss.ParseAccepted(configMap.Annotations)
+	accepted, invalid := coverage.ParseAccepted(configMap.Annotations)
 	gaps, err := r.Stream.Gaps(ctx)
 	if err = errors.Join(invalid, err); err != nil {
 		r.unaccepted.Reset()
 		return err
 	}
-	ofLog := slices.DeleteFunc(loss.Outstanding(accepted.Overlay(gaps)), func(g gap.Gap) bool { return !g.OfLog() })
+	ofLog := slices.DeleteFunc(coverage.Outstanding(accepted.Overlay(gaps)), func(g gap.Gap) bool { return !g.OfLog() })
 	r.unaccepted.WithLabelValues().Set(float64(len(ofLog)))
 	return nil
 }

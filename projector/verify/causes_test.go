@@ -21,7 +21,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
@@ -59,7 +59,7 @@ type world struct {
 	shown    history.History
 	stored   []batch
 	record   seals.Record
-	accepted loss.Accepted
+	accepted coverage.Accepted
 	since    time.Time
 	flags    []string // of VictoriaLogs
 	dropped  string   // a query for the rows that VictoriaLogs is going to delete
@@ -149,7 +149,7 @@ func (w *world) remove(batches ...int) {
 func (w *world) gapOf(i int) gap.Gap {
 	series, number := w.stored[i].number()
 	first, _ := time.Parse(time.RFC3339Nano, w.stored[i][0]["_time"])
-	return gap.Gap{Source: loss.Batches{Series: series, First: number, Last: number}.Source(), From: first, Until: first.Add(time.Second), FoundAt: time.Now()}
+	return gap.Gap{Source: coverage.Batches{Series: series, First: number, Last: number}.Source(), From: first, Until: first.Add(time.Second), FoundAt: time.Now()}
 }
 
 func (w *world) verify() *Report {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/internal/loss"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -35,7 +34,7 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 		e.confirmed = behind
 	}
 	for _, g := range o.Record.Gaps {
-		if g.Open() && !loss.IsChange(g.Source) { // that excuses its own ledger entry only
+		if g.Open() && !coverage.IsChange(g.Source) { // that excuses its own ledger entry only
 			if e.coverage.Exclude(coverage.OfGap(g)); !g.OfLog() {
 				e.archiveCoverage.Exclude(coverage.OfGap(g))
 			}
@@ -77,7 +76,7 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		}
 		found = true
 		inLedger, _ := c.entry(entry.Revision)
-		source, span := loss.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
+		source, span := coverage.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
 		switch {

@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
@@ -50,7 +50,7 @@ type Loss struct {
 
 func (r *Report) addLosses(gaps []gap.Gap) {
 	for _, g := range gaps {
-		if id := loss.ID(g); !slices.ContainsFunc(r.Losses, func(l Loss) bool { return l.ID == id }) {
+		if id := coverage.LossID(g); !slices.ContainsFunc(r.Losses, func(l Loss) bool { return l.ID == id }) {
 			r.Losses = append(r.Losses, Loss{id, g})
 		}
 	}
@@ -117,7 +117,7 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	}
 	o.extent = newExtent(&o, &verdict, retention)
 	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{})}
-	report.addLosses(slices.Concat(loss.Outstanding(report.Gaps), verdict.Losses))
+	report.addLosses(slices.Concat(coverage.Outstanding(report.Gaps), verdict.Losses))
 	var merging sync.Mutex
 	if err := h.each(ctx, func(a *account) {
 		var one Report

@@ -21,13 +21,13 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 const (
 	maxRow        = 16 << 20 // bytes of one line of an answer
-	sourceArchive = replayed.Source
+	sourceArchive = coverage.ReplaySource
 )
 
 // A statusError is an answer of VictoriaLogs other than 2xx, or one of any status that is not VictoriaLogs'.

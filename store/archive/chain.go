@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -40,7 +40,7 @@ type chain struct {
 	heads    Heads
 	recent   map[string]uint64 // events of the last batches, with the batch's sequence
 
-	derived       changerow.Span
+	derived       change.Span
 	sealedPeriods []period // of the batches that the deriver has not seen
 	continuous    bool     // the deriver has seen all other batches since it last began on the whole archive
 }
@@ -117,7 +117,7 @@ func (c *chain) publish(ctx context.Context, e envelope, lines [][]byte, entries
 func (c *chain) follow(ctx context.Context) error {
 	_, last, err := c.stream.LastBatch(ctx)
 	if errors.Is(err, stream.ErrNotFound) {
-		c.continuous, c.derived, c.sealedPeriods = c.continuous && c.sequence == 0, changerow.Span{}, nil
+		c.continuous, c.derived, c.sealedPeriods = c.continuous && c.sequence == 0, change.Span{}, nil
 		c.sequence, c.since, c.heads, c.recent = 0, time.Time{}, nil, map[string]uint64{}
 		return nil
 	}
@@ -195,7 +195,7 @@ func decompress(body []byte) (map[string][]byte, error) {
 			return err
 		}
 		if r.ChangeID != "" {
-			r.EventID = changerow.Identity(r.ChangeID, r.Revision)
+			r.EventID = change.Identity(r.ChangeID, r.Revision)
 		}
 		lines[r.EventID] = append(bytes.Clone(line), '\n')
 		return nil

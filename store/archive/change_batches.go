@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
@@ -21,11 +21,11 @@ const changesPerBatch = 2000
 // writeConclusive writes the rows of newly sealed events that need no join, so that they appear with the raw rows. It
 // leaves events that are past the deadline to the deriver, which also makes up for a failure.
 func (a *Archiver) writeConclusive(ctx context.Context, events []*event.Event) {
-	var rows []changerow.Row
+	var rows []change.Row
 	for _, e := range events {
 		class := attribution.Classify(e, a.options.Own)
-		if changerow.Conclusive(class) && e.Source != sourceArchive && time.Since(e.RequestReceivedTimestamp) < a.options.Deadline {
-			rows = append(rows, changerow.First(a.options.Archive.cluster, attribution.NewChange(attribution.Record{Event: *e, Class: class})))
+		if change.Conclusive(class) && e.Source != sourceArchive && time.Since(e.RequestReceivedTimestamp) < a.options.Deadline {
+			rows = append(rows, change.First(a.options.Archive.cluster, attribution.NewChange(attribution.Record{Event: *e, Class: class})))
 		}
 	}
 	if err := a.chain.appendChanges(ctx, rows, 0); err != nil && ctx.Err() == nil {
@@ -35,13 +35,13 @@ func (a *Archiver) writeConclusive(ctx context.Context, events []*event.Event) {
 
 // appendChanges signs rows and appends them to the stream of batches, whose order decides between replicas. It leaves
 // out those that are in a batch after settled: VictoriaLogs may not have shown them yet.
-func (c *chain) appendChanges(ctx context.Context, rows []changerow.Row, settled uint64) error {
+func (c *chain) appendChanges(ctx context.Context, rows []change.Row, settled uint64) error {
 	for some := range slices.Chunk(rows, changesPerBatch) {
 		entries := make([]entry, len(some))
 		for i, r := range some {
 			r.Sign(c.key)
 			maps.DeleteFunc(r, func(_, value string) bool { return value == "" })
-			entries[i] = entry{identity: changerow.Identity(r["change_id"], r["revision"]), at: r.Time(), line: marshal(r)}
+			entries[i] = entry{identity: change.Identity(r["change_id"], r["revision"]), at: r.Time(), line: marshal(r)}
 		}
 		if err := c.appendChangeEntries(ctx, entries, settled); err != nil {
 			return err
@@ -73,7 +73,7 @@ func (c *chain) appendChangeEntries(ctx context.Context, entries []entry, settle
 
 // appendUnsealed appends a batch that leaves the chain of seals as it is. Its envelope counts no rows, so releases
 // before 0.4.0 skip it.
-func (c *chain) appendUnsealed(ctx context.Context, changes []entry, derived changerow.Span) error {
+func (c *chain) appendUnsealed(ctx context.Context, changes []entry, derived change.Span) error {
 	e := c.emptyEnvelope()
 	e.Derived = derived
 	var lines [][]byte
@@ -115,8 +115,8 @@ func (a *Archive) insertNewChanges(ctx context.Context, e envelope, body []byte)
 	if err != nil {
 		return err
 	}
-	err = a.scan(ctx, e.FirstChange, e.LastChange.Add(time.Microsecond), changerow.Source, "| fields change_id, revision", func(r row) error {
-		delete(lines, changerow.Identity(r["change_id"], r["revision"]))
+	err = a.scan(ctx, e.FirstChange, e.LastChange.Add(time.Microsecond), change.Source, "| fields change_id, revision", func(r row) error {
+		delete(lines, change.Identity(r["change_id"], r["revision"]))
 		return nil
 	})
 	if err != nil || len(lines) == 0 {
@@ -126,13 +126,13 @@ func (a *Archive) insertNewChanges(ctx context.Context, e envelope, body []byte)
 }
 
 // ChangeRowSpan returns which changes have their rows, according to the archiver that wrote the last batch.
-func ChangeRowSpan(ctx context.Context, s *stream.Stream) (changerow.Span, error) {
+func ChangeRowSpan(ctx context.Context, s *stream.Stream) (change.Span, error) {
 	value, _, err := s.LastBatch(ctx)
 	if errors.Is(err, stream.ErrNotFound) {
-		return changerow.Span{}, nil
+		return change.Span{}, nil
 	}
 	if err != nil {
-		return changerow.Span{}, err
+		return change.Span{}, err
 	}
 	e, _, err := openEnvelope(value)
 	return e.Derived, err

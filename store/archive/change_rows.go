@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -24,7 +24,7 @@ func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, 
 	if !end.IsZero() {
 		end = end.Truncate(oneDay).Add(oneDay) // a seal is filed with the last row of its batch
 	}
-	for _, source := range []string{sealSource, changerow.Source} {
+	for _, source := range []string{sealSource, change.Source} {
 		if err := a.count(ctx, r.from, end, source, "", "1d", days); err != nil {
 			return nil, err
 		}
@@ -35,7 +35,7 @@ func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, 
 		if !r.to.IsZero() {
 			to = earliest(to, r.to)
 		}
-		if err := errors.Join(a.count(ctx, from, to, source, filter, "1m", minutes), a.count(ctx, from, to, changerow.Source, "", "1m", minutes)); err != nil {
+		if err := errors.Join(a.count(ctx, from, to, source, filter, "1m", minutes), a.count(ctx, from, to, change.Source, "", "1m", minutes)); err != nil {
 			return nil, err
 		}
 		rows := 0
@@ -54,23 +54,23 @@ func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, 
 
 // compareChanges compares the change rows of a chunk with the changes that follow from the events whose seal rows
 // trusts accepts. The archiver writes what is missing, and Verify reports it.
-func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeOptions, trusts func(seal row) (bool, error)) (*changerow.Comparison, error) {
-	comparison := changerow.NewComparison(a.cluster)
-	err := a.scan(ctx, chunk.from.Add(-attribution.CommitBefore), chunk.to.Add(attribution.CommitAfter), changerow.Source, "", func(r row) error {
-		comparison.AddStored(changerow.Row(r))
+func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeOptions, trusts func(seal row) (bool, error)) (*change.Comparison, error) {
+	comparison := change.NewComparison(a.cluster)
+	err := a.scan(ctx, chunk.from.Add(-attribution.CommitBefore), chunk.to.Add(attribution.CommitAfter), change.Source, "", func(r row) error {
+		comparison.AddStored(change.Row(r))
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	signed := *a
-	signed.trusts, o.Gaps = &trusts, changerow.Reopened(o.Gaps)
+	signed.trusts, o.Gaps = &trusts, change.Reopened(o.Gaps)
 	cutOff, err := a.isCutOff(ctx, chunk.from)
 	if err != nil {
 		return nil, err
 	}
 	return comparison, signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to}, o, func(c *attribution.Change) error {
-		if at := c.Event.RequestReceivedTimestamp; !cutOff || at.Sub(at.Truncate(oneDay)) > attribution.CommitAfter || changerow.Conclusive(c.Class) {
+		if at := c.Event.RequestReceivedTimestamp; !cutOff || at.Sub(at.Truncate(oneDay)) > attribution.CommitAfter || change.Conclusive(c.Class) {
 			comparison.AddChange(c)
 		}
 		return nil

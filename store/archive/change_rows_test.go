@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -56,7 +56,7 @@ func deriving(a *Archive, s *stream.Stream) ArchiverOptions {
 }
 
 // derived waits until the archiver announces the rows of everything that has been published.
-func derived(t *testing.T, v *victoriaLogs, s *stream.Stream) (span changerow.Span) {
+func derived(t *testing.T, v *victoriaLogs, s *stream.Stream) (span change.Span) {
 	t.Helper()
 	settled(t, s)
 	var newest time.Time
@@ -259,20 +259,20 @@ func TestVerifyChangeRows(t *testing.T) {
 		derived(t, v, s)
 	}
 	backfilled := derived(t, v, s)
-	live, all := changerow.Span{From: changeEpoch, Until: backfilled.Until}, victorialogs.Rows(t, v.URL, "* | delete _stream, _stream_id")
+	live, all := change.Span{From: changeEpoch, Until: backfilled.Until}, victorialogs.Rows(t, v.URL, "* | delete _stream, _stream_id")
 	_, stranger, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)
 
 	// Each case gets a tenant with a copy of the archive, in which edit replaces the newest row of one credential.
 	tenant := uint32(0)
 	var gaps []gap.Gap
-	check := func(name, credential string, span changerow.Span, edit func(changerow.Row) []changerow.Row, want ...string) {
+	check := func(name, credential string, span change.Span, edit func(change.Row) []change.Row, want ...string) {
 		t.Run(name, func(t *testing.T) {
 			tenant++
 			a := v.archive().WithAccess(Access{Tenant: Tenant{Account: tenant}})
 			var lines [][]byte
 			for _, r := range all {
-				rows := []changerow.Row{maps.Clone(r)}
+				rows := []change.Row{maps.Clone(r)}
 				if r["credential"] == credential+".app" && r["operation"] == "mint" {
 					rows = edit(rows[0])
 				}
@@ -298,17 +298,17 @@ func TestVerifyChangeRows(t *testing.T) {
 			assert.Positive(t, verdict.ChangeRows)
 		})
 	}
-	removed := func(changerow.Row) []changerow.Row { return nil }
-	with := func(field, value string) func(changerow.Row) []changerow.Row {
-		return func(r changerow.Row) []changerow.Row { r[field] = value; return []changerow.Row{r} }
+	removed := func(change.Row) []change.Row { return nil }
+	with := func(field, value string) func(change.Row) []change.Row {
+		return func(r change.Row) []change.Row { r[field] = value; return []change.Row{r} }
 	}
-	forged := func(at time.Time, key ed25519.PrivateKey) func(changerow.Row) []changerow.Row {
-		return func(r changerow.Row) []changerow.Row {
+	forged := func(at time.Time, key ed25519.PrivateKey) func(change.Row) []change.Row {
+		return func(r change.Row) []change.Row {
 			copied := maps.Clone(r)
 			if copied["user"], copied["_time"] = "ivan", formatTime(at); key != nil {
 				copied.Sign(key)
 			}
-			return []changerow.Row{r, copied}
+			return []change.Row{r, copied}
 		}
 	}
 	check("intact", "", live, nil)
@@ -322,9 +322,9 @@ func TestVerifyChangeRows(t *testing.T) {
 	check("removed", "minted", live, removed, "Removed")
 	check("removed correction", "late", live, removed, "ChangeRows")
 	check("not backfilled", "minted", backfilled, removed, "ChangeRows")
-	check("skipped by the backfill", "minted", changerow.Span{From: backfilled.From, Until: backfilled.Until, Skipped: changeEpoch}, removed, "unwritten")
-	check("sealed after the announcement", "minted", changerow.Span{From: changeEpoch, Until: changeEpoch}, removed, "unwritten")
-	check("no announcement", "minted", changerow.Span{}, removed, "unwritten")
+	check("skipped by the backfill", "minted", change.Span{From: backfilled.From, Until: backfilled.Until, Skipped: changeEpoch}, removed, "unwritten")
+	check("sealed after the announcement", "minted", change.Span{From: changeEpoch, Until: changeEpoch}, removed, "unwritten")
+	check("no announcement", "minted", change.Span{}, removed, "unwritten")
 	restored := changeEpoch.Add(150 * time.Second)
 	gaps = []gap.Gap{{Source: gap.Archive + "restore", From: restored, Until: restored.Add(time.Hour), AcceptedAt: time.Now()}}
 	check("lost in a restore", "minted", live, removed)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -57,7 +57,7 @@ func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, han
 
 // ChangesOf is ListChanges for events that come from elsewhere, in any order.
 func ChangesOf(events []event.Event, q Query, o ChangeOptions, handle func(*attribution.Change) error) error {
-	return changequery.Changes(events, q.selection(), o.Own, o.JoinOptions, handle)
+	return change.Changes(events, q.selection(), o.Own, o.JoinOptions, handle)
 }
 
 // widened also selects the requests and commits that belong to those at the ends of the query's range.
@@ -72,7 +72,7 @@ type Index struct{ Namespaces, Credentials, Users []string }
 
 // IndexOf returns the names in those events that the query selects.
 func IndexOf(events []event.Event, q Query) (index Index) {
-	return Index(changequery.IndexOf(events, q.selection()))
+	return Index(change.IndexOf(events, q.selection()))
 }
 
 // Index returns the names in the events that the query selects. It may be incomplete for a very large result.
@@ -81,7 +81,7 @@ func (a *Archive) Index(ctx context.Context, q Query) (index Index, err error) {
 	distinct := q.filter() + " verb:in(create,update,patch,delete) | uniq by (" + strings.Join(fields, ", ") + ") limit 100000"
 	err = a.eachWindow(ctx, q.Start, q.End, func(from, to time.Time) error {
 		return a.rows(ctx, a.within(from, to, logSource)+distinct, func(r row) error {
-			(*changequery.Index)(&index).Add(&event.Event{
+			(*change.Index)(&index).Add(&event.Event{
 				Verb: r["verb"], User: event.User{Username: r[fieldUser]}, ImpersonatedUser: &event.User{Username: r[fieldEffective]},
 				ObjectRef: &event.ObjectRef{
 					APIGroup: r[fieldGroup], Resource: r[fieldResource], Subresource: r[fieldSubresource], Namespace: r[fieldNamespace], Name: r[fieldName],

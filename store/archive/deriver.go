@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
@@ -47,7 +47,7 @@ type deriver struct {
 	// sequence is the last batch, and stored the last up to which VictoriaLogs has all.
 	sequence, stored uint64
 	// span is what can be announced once no period is left.
-	span      changerow.Span
+	span      change.Span
 	announced time.Time
 }
 
@@ -120,7 +120,7 @@ func (d *deriver) addBatches(ctx context.Context, now time.Time) error {
 	if !c.continuous {
 		recent := now.Add(-d.options.Deadline)
 		d.waiting = []period{{timeRange: timeRange{to: recent}, after: c.sequence}, {timeRange: timeRange{recent, now}, after: c.sequence}}
-		d.chunks, d.span = nil, changerow.Span{From: now.UTC(), Until: now.UTC()}
+		d.chunks, d.span = nil, change.Span{From: now.UTC(), Until: now.UTC()}
 	}
 	for _, p := range c.sealedPeriods {
 		p.from, p.to = p.from.Add(-attribution.CommitAfter), p.to.Add(time.Microsecond) // a commit decides about an earlier request
@@ -193,7 +193,7 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	if err != nil {
 		return err
 	}
-	var rows []changerow.Row
+	var rows []change.Row
 	bounds := d.bounds(ctx)
 	for _, missing := range comparison.Missing {
 		if bounds.takes(missing.Time(), time.Now()) {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/internal/loss"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -106,7 +105,7 @@ func (a *Archive) surveySeries(ctx context.Context, series string, recorded int,
 		return err
 	}
 	for _, g := range known.Gaps { // an accepted loss is reported as its gap
-		if lost, ok := loss.ParseBatches(g.Source); ok && lost.Series == series && g.Open() && !g.AcceptedAt.IsZero() {
+		if lost, ok := coverage.ParseBatches(g.Source); ok && lost.Series == series && g.Open() && !g.AcceptedAt.IsZero() {
 			for n := lost.First; n <= min(lost.Last, recorded); n++ {
 				numbers = append(numbers, n)
 			}

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/internal/loss"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/test/auditlog"
@@ -59,7 +58,7 @@ func TestSurvey(t *testing.T) {
 			assert.Empty(t, spans)
 
 			series, _ := c.heads.of(day(-2).Format(time.DateOnly))
-			known = coverage.Archive{Now: now, Gaps: []gap.Gap{{Source: loss.Batches{Series: series, First: 1, Last: 1}.Source(), AcceptedAt: now}}}
+			known = coverage.Archive{Now: now, Gaps: []gap.Gap{{Source: coverage.Batches{Series: series, First: 1, Last: 1}.Source(), AcceptedAt: now}}}
 			require.NoError(t, a.Survey(t.Context(), Query{Start: day(-2)}, c.heads, &known))
 			assert.Empty(t, known.Removed, "the accepted gap stands for the batch")
 

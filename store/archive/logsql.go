@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -63,8 +63,8 @@ func (q Query) filter() string {
 // matches repeats in Go what the filter asked for, so that nothing foreign comes out whatever a filter lets through.
 func (q Query) matches(e *event.Event) bool { return q.selection().Matches(e) }
 
-func (q Query) selection() changequery.Query {
-	return changequery.Query{Start: q.Start, End: q.End, Namespace: q.Namespace, Credential: q.Credential, AuditID: q.AuditID, KMS: q.KMS}
+func (q Query) selection() change.Query {
+	return change.Query{Start: q.Start, End: q.End, Namespace: q.Namespace, Credential: q.Credential, AuditID: q.AuditID, KMS: q.KMS}
 }
 
 // The widest range of times that the archive is asked for: what its nanoseconds in 64 bits can hold.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -37,7 +37,7 @@ type Replayed struct {
 // "archive". It tells of its progress behind each batch. A page that the archive fails to answer is asked for again for
 // about two minutes; an error of publish ends the replay.
 func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.Context, []event.Event) error, tell func(Replayed)) (Replayed, error) {
-	ctx = replayed.NewRun(ctx)
+	ctx = coverage.NewReplay(ctx)
 	var done Replayed
 	batch, refused := make([]event.Event, 0, replayBatch), 0
 	var reached time.Time

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -197,15 +197,15 @@ type envelope struct {
 
 	SealedAt time.Time `json:"sealedAt,omitzero"`
 	// FirstChange and LastChange are the times of the rows in a batch of change rows, which has no others.
-	FirstChange time.Time      `json:"firstChange,omitzero"`
-	LastChange  time.Time      `json:"lastChange,omitzero"`
-	Derived     changerow.Span `json:"derived,omitzero"` // an archiver that writes no change rows drops it
+	FirstChange time.Time   `json:"firstChange,omitzero"`
+	LastChange  time.Time   `json:"lastChange,omitzero"`
+	Derived     change.Span `json:"derived,omitzero"` // an archiver that writes no change rows drops it
 }
 
 // gapSource is the source of the gap that the loss of the batch leaves. It lets verify excuse exactly this batch.
 func (e envelope) gapSource() string {
 	series, head := e.Heads.of(e.First.Format(time.DateOnly))
-	return loss.Batches{Series: series, First: head.Number, Last: head.Number}.Source()
+	return coverage.Batches{Series: series, First: head.Number, Last: head.Number}.Source()
 }
 
 // seal makes a batch of rows of one day: each names it, and their seal comes last, behind what the chain has. The envelope

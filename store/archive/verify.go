@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -41,7 +41,7 @@ type VerifyOptions struct {
 	Own      attribution.Identities
 	Deadline time.Duration
 	// ChangeRows is what ChangeRowSpan returned, as it was kept elsewhere.
-	ChangeRows changerow.Span
+	ChangeRows change.Span
 	// Tell reports progress. It may be nil.
 	Tell func(day string, rows int)
 }

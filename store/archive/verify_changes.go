@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changerow"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
 )
@@ -18,7 +18,7 @@ var (
 // checkChangeRows must run after the raw rows have been checked.
 func (c *checker) checkChangeRows(ctx context.Context, a *Archive) error {
 	days := map[time.Time]int{}
-	if err := a.count(ctx, time.Time{}, time.Time{}, changerow.Source, "", "1d", days); err != nil || len(days) == 0 && c.ChangeRows.Until.IsZero() {
+	if err := a.count(ctx, time.Time{}, time.Time{}, change.Source, "", "1d", days); err != nil || len(days) == 0 && c.ChangeRows.Until.IsZero() {
 		return err
 	}
 	chunks, err := a.chunks(ctx, timeRange{})
@@ -74,11 +74,11 @@ func (c *checker) checkChangeRows(ctx context.Context, a *Archive) error {
 
 // checkChangeRow accepts a signed row that the events do not confirm: it may have been corrected, or outlived them.
 // replaced is true if its change lacks the right row.
-func (c *checker) checkChangeRow(s *changerow.Stored, replaced bool) {
+func (c *checker) checkChangeRow(s *change.Stored, replaced bool) {
 	switch key := s.Signer(); {
 	case key != nil && (s.Matches || c.trusts(key)):
 		c.verdict.ChangeRows++
-	case s.Version != changerow.Version && s.Version != "":
+	case s.Version != change.Version && s.Version != "":
 		c.doubt(doubtNewerRows, s.Time, 1)
 	case key != nil:
 		d := c.keyDoubt(key, s.Time, s.Time)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -18,7 +18,7 @@ const reasonBatchesMissing = "signed batches are missing from VictoriaLogs"
 
 // A batchGap is a recorded gap that names batches: the archiver abandoned them, or an operator accepted their loss.
 type batchGap struct {
-	loss.Batches
+	coverage.Batches
 	gap.Gap
 }
 
@@ -29,7 +29,7 @@ func batchGaps(gaps []gap.Gap) map[string][]batchGap {
 	bySeries := map[string][]batchGap{}
 	for _, g := range gaps {
 		// The archiver abandons one batch at a time.
-		if batches, ok := loss.ParseBatches(g.Source); ok && (batches.First == batches.Last || !g.AcceptedAt.IsZero()) {
+		if batches, ok := coverage.ParseBatches(g.Source); ok && (batches.First == batches.Last || !g.AcceptedAt.IsZero()) {
 			bySeries[batches.Series] = append(bySeries[batches.Series], batchGap{batches, g})
 		}
 	}
@@ -37,7 +37,7 @@ func batchGaps(gaps []gap.Gap) map[string][]batchGap {
 }
 
 // gapOf returns the gap that names the first of some batches, or nil, and the leading batches that share this result.
-func (c *checker) gapOf(batches loss.Batches) (cause *batchGap, leading loss.Batches) {
+func (c *checker) gapOf(batches coverage.Batches) (cause *batchGap, leading coverage.Batches) {
 	for _, g := range c.batchGaps[batches.Series] {
 		switch {
 		case g.First > batches.First:
@@ -54,7 +54,7 @@ func (c *checker) gapOf(batches loss.Batches) (cause *batchGap, leading loss.Bat
 
 // isExplained handles batches whose seals are missing, and reports whether each of them has an honest cause. They were
 // sealed no later than sealedBy, which is zero if it is unknown.
-func (c *checker) isExplained(missing loss.Batches, sealedBy, near time.Time) bool {
+func (c *checker) isExplained(missing coverage.Batches, sealedBy, near time.Time) bool {
 	day, explained := startOf(missing.Series), true
 	if c.isPending(missing.Series, missing.Last, sealedBy) {
 		c.doubt(doubtPending, near, 0)
@@ -82,11 +82,11 @@ func (c *checker) areRowsExplained(l *link, missing []sealedRow) bool {
 		at := time.UnixMicro(r.at).UTC()
 		lost.From, lost.Until, digests = earliest(lost.From, at), latest(lost.Until, at), append(digests, r.digest[:]...)
 	}
-	lost.Source = loss.RowsSource(l.series, l.number, digests)
+	lost.Source = coverage.RowsSource(l.series, l.number, digests)
 	if slices.ContainsFunc(c.Gaps, func(g gap.Gap) bool { return g.Source == lost.Source && !g.AcceptedAt.IsZero() }) {
 		return true
 	}
-	cause, _ := c.gapOf(loss.Batches{Series: l.series, First: l.number, Last: l.number})
+	cause, _ := c.gapOf(coverage.Batches{Series: l.series, First: l.number, Last: l.number})
 	return c.addLoss(lost, cause, len(missing))
 }
 
@@ -120,7 +120,7 @@ func (c *checker) addLoss(lost gap.Gap, cause *batchGap, rows int) (explained bo
 // isInAbandonedBatch reports whether a row can belong to a batch that the archiver abandoned before its seal was stored.
 func (c *checker) isInAbandonedBatch(at time.Time) bool {
 	return slices.ContainsFunc(c.Gaps, func(g gap.Gap) bool {
-		batches, ok := loss.ParseBatches(g.Source)
+		batches, ok := coverage.ParseBatches(g.Source)
 		return ok && batches.First == batches.Last && g.Reason != reasonBatchesMissing && !at.Before(g.From) && !at.After(g.End())
 	})
 }

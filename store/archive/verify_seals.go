@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/internal/loss"
 )
 
 const (
@@ -144,7 +143,7 @@ func (c *checker) checkChains() {
 		switch day := startOf(series); {
 		case head.Number == 0 || chains[series] != nil || day.Before(c.exportStart()):
 		case !day.Before(kept):
-			if !c.isExplained(loss.Batches{Series: series, First: 1, Last: head.Number}, c.expectedAt[series], day) {
+			if !c.isExplained(coverage.Batches{Series: series, First: 1, Last: head.Number}, c.expectedAt[series], day) {
 				c.report(Removed, "", day, 0)
 				c.report(Removed, "", day.Add(oneDay-time.Microsecond), 0)
 			}
@@ -169,7 +168,7 @@ func (c *checker) checkChain(series string, links []*link) {
 		case !missing && !replaced:
 		case !replaced && cut:
 			c.doubt(doubtPartialDay, c.exportStart(), 0)
-		case !replaced && c.isExplained(loss.Batches{Series: series, First: before.number + 1, Last: l.number - 1}, l.sealedAt, l.first):
+		case !replaced && c.isExplained(coverage.Batches{Series: series, First: before.number + 1, Last: l.number - 1}, l.sealedAt, l.first):
 		default:
 			c.report(Removed, "", before.last, 0)
 			c.report(Removed, "", l.first, 0)
@@ -180,7 +179,7 @@ func (c *checker) checkChain(series string, links []*link) {
 	case head.Number <= before.number:
 	case cut:
 		c.doubt(doubtPartialDay, c.exportStart(), 0)
-	case !c.isExplained(loss.Batches{Series: series, First: before.number + 1, Last: head.Number}, c.expectedAt[series], before.last):
+	case !c.isExplained(coverage.Batches{Series: series, First: before.number + 1, Last: head.Number}, c.expectedAt[series], before.last):
 		c.report(Removed, "", before.last, 0)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/mintlog/mintlog/internal/replayed"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -187,7 +187,7 @@ func message(ctx context.Context, k kind, e *event.Event) (*nats.Msg, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode an event: %w", err)
 	}
-	return &nats.Msg{Subject: subject(e), Data: payload, Header: nats.Header{nats.MsgIdHdr: {e.Identity() + replayed.IDSuffix(ctx)}}}, nil
+	return &nats.Msg{Subject: subject(e), Data: payload, Header: nats.Header{nats.MsgIdHdr: {e.Identity() + coverage.ReplayIDSuffix(ctx)}}}, nil
 }
 
 // encodeEvent is the event as it is sent.

@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // Cluster returns the cluster that a record of an export names, or "". Where names are unique only within a project or a
@@ -12,14 +12,14 @@ import (
 func Cluster(record []byte) string { return cluster(record, 2) }
 
 func cluster(object []byte, levels int) (id string) {
-	for name, value := range rawjson.Members(object) {
-		text := func() string { return string(rawjson.AppendText(nil, value)) }
+	for name, value := range jsonscan.Members(object) {
+		text := func() string { return string(jsonscan.AppendText(nil, value)) }
 		switch string(name) {
 		case "cluster", "cluster_name", "k8s_cluster_name", "k8s.cluster.name":
 			if value[0] == '{' { // Elastic
-				id = rawjson.Text(value, "name")
+				id = jsonscan.Text(value, "name")
 			} else if value[0] == '"' { // GKE has the other two
-				id = path.Join(rawjson.Text(object, "project_id"), rawjson.Text(object, "location"), text())
+				id = path.Join(jsonscan.Text(object, "project_id"), jsonscan.Text(object, "location"), text())
 			}
 		case "resourceId", "ResourceId", "_ResourceId":
 			if parts := strings.Split(strings.ToLower(text()), "/"); len(parts) == 9 && parts[7] == "managedclusters" {
@@ -27,12 +27,12 @@ func cluster(object []byte, levels int) (id string) {
 			}
 		case "logGroup", "logGroupName":
 			if group, ok := strings.CutPrefix(text(), "/aws/eks/"); ok {
-				id = path.Join(rawjson.Text(object, "owner"), strings.TrimSuffix(group, "/cluster"))
+				id = path.Join(jsonscan.Text(object, "owner"), strings.TrimSuffix(group, "/cluster"))
 			}
 		case "attributes": // OTLP
-			for pair := range rawjson.Elements(value) {
-				if rawjson.Text(pair, "key") == "k8s.cluster.name" {
-					id = rawjson.Text(rawjson.Get(pair, "value"), "stringValue")
+			for pair := range jsonscan.Elements(value) {
+				if jsonscan.Text(pair, "key") == "k8s.cluster.name" {
+					id = jsonscan.Text(jsonscan.Get(pair, "value"), "stringValue")
 				}
 			}
 		case "resource", "labels", "stream", "fields", "orchestrator":

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 const maxDepth = 100
@@ -73,7 +73,7 @@ func (in *input) peek() byte {
 		if len(in.rest) == 0 {
 			return 0
 		}
-		if !rawjson.IsSpace(in.rest[0]) {
+		if !jsonscan.IsSpace(in.rest[0]) {
 			return in.rest[0]
 		}
 		in.rest = in.rest[1:]
@@ -97,12 +97,12 @@ func (in *input) unexpected() error {
 
 // next consumes one value.
 func (in *input) next() ([]byte, error) {
-	switch n, _ := rawjson.Skip(in.rest); {
-	case n == rawjson.Invalid:
+	switch n, _ := jsonscan.Skip(in.rest); {
+	case n == jsonscan.Invalid:
 		return nil, envelope.ErrSyntax
-	case n == rawjson.Truncated && in.source != nil:
+	case n == jsonscan.Truncated && in.source != nil:
 		return nil, envelope.ErrTooLarge
-	case n == rawjson.Truncated:
+	case n == jsonscan.Truncated:
 		return nil, envelope.ErrTruncated
 	default:
 		value := in.rest[:n]
@@ -152,14 +152,14 @@ func (w *Walker) inspect(object []byte) (isEvent bool, label string) {
 		return true, ""
 	}
 	hasID, hasUser := false, false
-	for name, value := range rawjson.Members(object) {
+	for name, value := range jsonscan.Members(object) {
 		switch string(name) {
 		case "auditID", "AuditId", "protoPayload":
 			hasID = true
 		case "user":
 			hasUser = value[0] == '{'
 		case "key", "field":
-			label = string(rawjson.AppendText(nil, value))
+			label = string(jsonscan.AppendText(nil, value))
 			hasID = hasID || label == "auditID"
 		}
 		if hasID && hasUser {
@@ -167,7 +167,7 @@ func (w *Walker) inspect(object []byte) (isEvent bool, label string) {
 		}
 	}
 	if hasID {
-		if n, _ := rawjson.Skip(object); n < 0 {
+		if n, _ := jsonscan.Skip(object); n < 0 {
 			return true, ""
 		}
 		w.Flattened++
@@ -208,7 +208,7 @@ func (w *Walker) text(quoted []byte, depth int, cluster string) {
 	if !bytes.HasPrefix(quoted, []byte(`"{\"kind\":\"Event\",\"apiVersion\":\"a`)) && !bytes.Contains(quoted, []byte(`auditID\`)) {
 		return
 	}
-	text := bytes.TrimSpace(rawjson.AppendText(make([]byte, 0, len(quoted)), quoted))
+	text := bytes.TrimSpace(jsonscan.AppendText(make([]byte, 0, len(quoted)), quoted))
 	for in := (input{rest: text}); len(in.rest) > 0; in.peek() {
 		if value, err := in.next(); err != nil || value[0] != '{' && value[0] != '[' {
 			w.found(text, cluster)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -24,7 +24,7 @@ func (s Subject) sent(e *event.Event) bool {
 	return s.is(attribution.ActorOf(e)) || s.Token != "" && attribution.HasToken(e, s.Token)
 }
 
-func (s Subject) is(a attribution.Actor) bool { return s.User != "" && display.IsUser(a, s.User) }
+func (s Subject) is(a attribution.Actor) bool { return s.User != "" && cli.IsUser(a, s.User) }
 
 var alphanumeric = regexp.MustCompile(`[A-Za-z0-9]+`)
 

@@ -11,11 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -42,7 +39,7 @@ type Search struct {
 // Command returns the exposure command. It reads the files of --log, and then calls otherSources, which sources describes.
 func Command(program, sources string, otherSources func(context.Context, *Search) error) *cobra.Command {
 	s := &Search{output: "table", Own: attribution.InNamespace("mintlog")}
-	var since timespec.Flag
+	var since cli.TimeFlag
 	s.command = &cobra.Command{
 		Use:   "exposure USER | --token ID",
 		Short: "List the passwords and Secrets that a user or token may still hold",
@@ -62,7 +59,7 @@ a period that could not be searched.
 			if len(names) == 1 {
 				s.User = names[0]
 			}
-			return flagvalue.Unless(len(names) == 0 && s.Token != "" || s.User != "" && s.Token == "", "specify either one user or --token")
+			return cli.Unless(len(names) == 0 && s.Token != "" || s.User != "" && s.Token == "", "specify either one user or --token")
 		},
 		RunE: func(c *cobra.Command, _ []string) error {
 			s.Now = time.Now()
@@ -80,11 +77,11 @@ a period that could not be searched.
 		},
 	}
 	flags := s.command.Flags()
-	flags.Var(flagvalue.Text{Value: &s.Token, Check: flagvalue.NotEmpty}, "token", "instead of a user, the token or certificate whose ID starts with this")
+	flags.Var(cli.Text{Value: &s.Token, Check: cli.NotEmpty}, "token", "instead of a user, the token or certificate whose ID starts with this")
 	flags.StringArrayVar(&s.Logs, "log", nil, "read this audit log file, glob or directory (- for stdin); repeatable")
 	flags.Var(&since, "since", "ignore earlier reads, such as 30d or 2026-03-01; default: search all that the source has")
-	flags.VarP(flagvalue.Text{Value: &s.Namespace, Check: flagvalue.NotEmpty}, "namespace", "n", "only this namespace; default: all")
-	flags.VarP(flagvalue.Text{Value: &s.output, Check: flagvalue.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json or csv")
+	flags.VarP(cli.Text{Value: &s.Namespace, Check: cli.NotEmpty}, "namespace", "n", "only this namespace; default: all")
+	flags.VarP(cli.Text{Value: &s.output, Check: cli.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json or csv")
 	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, or if a source or period is not covered")
 	flags.StringSliceVar(&s.ownUsers, "own-user", nil, "usernames of mintlog's components; default: all ServiceAccounts in mintlog's namespace")
 	return s.command
@@ -147,8 +144,8 @@ func (s *Search) finishReport() error {
 	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()
 	s.Coverage.Missing = append([]coverage.Span{}, s.Coverage.Missing...) // an array in JSON, even if it is empty
 	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete,
-		flagvalue.Unless(!s.exitCode || s.toRotate() == 0, "--exit-code: "+display.Quantity(int64(s.toRotate()), "item")+" left to rotate"),
-		flagvalue.Unless(!s.exitCode || s.Complete, "--exit-code: the search is incomplete"))
+		cli.Unless(!s.exitCode || s.toRotate() == 0, "--exit-code: "+cli.Quantity(int64(s.toRotate()), "item")+" left to rotate"),
+		cli.Unless(!s.exitCode || s.Complete, "--exit-code: the search is incomplete"))
 }
 
 // rotation returns the command that ends a password's exposure.
@@ -162,7 +159,7 @@ func (s *Search) rotation(r *Row) string {
 	} else if r.ID != "" {
 		words = append(words, "--if-id", r.ID)
 	}
-	return suggest.Command(s.command.Flags(), words...)
+	return cli.Suggest(s.command.Flags(), words...)
 }
 
 func (s *Search) write(out io.Writer) error {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -56,7 +56,7 @@ func (c *Collector) passwords(accounts []Account, own attribution.Identities) (m
 		}
 	}
 	// Without a time, the join never concludes from a missing commit that a request failed. The log may lack the commit.
-	return all, changequery.Changes(c.accountEvents, changequery.Query{}, own, attribution.JoinOptions{}, func(change *attribution.Change) error {
+	return all, change.Changes(c.accountEvents, change.Query{}, own, attribution.JoinOptions{}, func(change *attribution.Change) error {
 		if namespace, name := change.Event.Account(); change.Effect != attribution.EffectRefused && change.Effect != attribution.EffectDryRun && name != "" {
 			get(object{Password, namespace, name}).addChange(change)
 		}

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
 )
@@ -44,7 +43,7 @@ func (r *Row) cells(zone *time.Location) []string {
 		if t.IsZero() {
 			return ""
 		}
-		return " " + timespec.Format(t, zone, "2006-01-02 15:04")
+		return " " + cli.FormatTime(t, zone, "2006-01-02 15:04")
 	}
 	namespace, name, state := printable.Word(r.Namespace), printable.Word(r.Name), stateTexts[r.State]+stamp(r.ChangedAt)
 	if r.Namespace == "" {
@@ -99,7 +98,7 @@ func (r *Report) writeTable(out io.Writer, zone *time.Location) error {
 func (r *Report) footer() string {
 	var lines []string
 	if r.Replaced > 0 {
-		lines = append(lines, fmt.Sprintf("Replaced since: %s that %s minted.", display.Quantity(int64(r.Replaced), "password"), cmp.Or(r.User, "this token")))
+		lines = append(lines, fmt.Sprintf("Replaced since: %s that %s minted.", cli.Quantity(int64(r.Replaced), "password"), cmp.Or(r.User, "this token")))
 	}
 	for _, span := range r.Coverage.Missing {
 		lines = append(lines, span.String())
@@ -130,7 +129,7 @@ func (r *Report) writeCSV(out io.Writer) error {
 		records = append(records, []string{"NotCovered", "", "", "", "", stamp(span.From), string(span.Cause), "", "", "", span.String()})
 	}
 	for _, record := range records {
-		if err := display.WriteCSVRow(out, record); err != nil {
+		if err := cli.WriteCSVRow(out, record); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
@@ -39,7 +39,7 @@ log that is not empty has no audit event.`,
 		Args:    cobra.ArbitraryArgs,
 		RunE:    f.run,
 	}
-	c.Flags().VarP(flagvalue.Text{Value: &f.output, Check: flagvalue.OneOf("text", "json")}, "output", "o", "output format: text or json")
+	c.Flags().VarP(cli.Text{Value: &f.output, Check: cli.OneOf("text", "json")}, "output", "o", "output format: text or json")
 	c.Flags().BoolVar(&f.all, "all", false, fmt.Sprintf("list every problem; by default the list is shortened after %d for each log", shownProblems))
 	return c
 }
@@ -67,7 +67,7 @@ func (f *logCheckFlags) run(c *cobra.Command, paths []string) error {
 			return err
 		}
 	}
-	return flagvalue.Unless(report.Total.Unreadable == 0, fmt.Sprintf("unreadable lines or files: %d", report.Total.Unreadable))
+	return cli.Unless(report.Total.Unreadable == 0, fmt.Sprintf("unreadable lines or files: %d", report.Total.Unreadable))
 }
 
 func (f *logCheckFlags) check(c *cobra.Command, path string, total *checkCounts) (*checkedLog, error) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
@@ -154,7 +154,7 @@ func (l *checkedLog) String() string {
 	if n := l.Counts.MissingDecision; n > 0 {
 		line("warning: the decision (%s) is missing from %d successful requests; a log shipper may be renaming keys", event.DecisionAnnotation, n)
 	}
-	line("%s, with %d mint or revoke requests and %d writes of account Secrets", display.Quantity(l.Counts.Events, "event"), l.Counts.Mint.sum()+l.Counts.Revoke.sum(), l.Counts.Writes)
+	line("%s, with %d mint or revoke requests and %d writes of account Secrets", cli.Quantity(l.Counts.Events, "event"), l.Counts.Mint.sum()+l.Counts.Revoke.sum(), l.Counts.Writes)
 	return b.String()
 }
 

@@ -8,8 +8,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
-	"github.com/mintlog/mintlog/internal/rawjson"
-	"github.com/mintlog/mintlog/internal/search"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -28,7 +27,7 @@ type Selection struct {
 
 // A filter is a Selection that is ready for use. A nil Set matches any text.
 type filter struct {
-	words, also   *search.Set
+	words, also   *jsonscan.Set
 	match         func(*event.Event) bool
 	texts         []string // of words
 	alsoAfterVerb bool
@@ -44,18 +43,18 @@ func newFilter(s *Selection) *filter {
 	return &filter{newSet(s.Words), newSet(s.Also), s.Match, s.Words, s.AlsoAfterVerb}
 }
 
-func newSet(texts []string) *search.Set {
-	var words []search.Word
+func newSet(texts []string) *jsonscan.Set {
+	var words []jsonscan.Word
 	for _, text := range texts {
-		if len(text) < search.Shortest || !searchable.MatchString(text) {
+		if len(text) < jsonscan.Shortest || !searchable.MatchString(text) {
 			return nil
 		}
-		words = append(words, search.Word{Text: text, Rare: len(text) - search.Shortest})
+		words = append(words, jsonscan.Word{Text: text, Rare: len(text) - jsonscan.Shortest})
 	}
 	if words == nil {
 		return nil
 	}
-	return search.New(words...)
+	return jsonscan.NewSet(words...)
 }
 
 func (f *filter) mentions(text []byte) bool { return f.words == nil || f.words.Contains(text) }
@@ -95,7 +94,7 @@ func wrapsIntact(format envelope.Format, record []byte) bool {
 
 // isHarmless reports whether a truncated event shows that it is not selected.
 func (f *filter) isHarmless(text []byte) bool {
-	object := rawjson.Get(text, "objectRef")
+	object := jsonscan.Get(text, "objectRef")
 	if f.texts == nil || object == nil || bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
 		return false
 	}

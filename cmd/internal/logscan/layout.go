@@ -10,7 +10,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/eventwalk"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/textfile"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // Formats that only offline commands read.
@@ -89,7 +89,7 @@ func undecorated(line []byte) []byte {
 
 func isOneValue(text []byte) bool {
 	text = bytes.TrimSpace(text)
-	length, _ := rawjson.Skip(text)
+	length, _ := jsonscan.Skip(text)
 	return length == len(text)
 }
 

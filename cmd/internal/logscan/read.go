@@ -12,9 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -55,7 +53,7 @@ func BindCluster(flags *pflag.FlagSet) {
 	if flag := flags.Lookup("cluster"); flag != nil {
 		flag.Usage += "; with --log, " + usage
 	} else {
-		flags.Var(flagvalue.Text{Value: new(string), Check: flagvalue.NotEmpty}, "cluster", usage)
+		flags.Var(cli.Text{Value: new(string), Check: cli.NotEmpty}, "cluster", usage)
 	}
 }
 
@@ -171,7 +169,7 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 		}
 	}
 	if r.Err == nil && r.Relevant > 0 {
-		return fmt.Errorf("%s could hold Secret requests (%s); mintlog-audit check or mintlog ingest check shows where", display.Quantity(r.Relevant, "unreadable line"), r.Cause)
+		return fmt.Errorf("%s could hold Secret requests (%s); mintlog-audit check or mintlog ingest check shows where", cli.Quantity(r.Relevant, "unreadable line"), r.Cause)
 	}
 	return r.Err
 }
@@ -184,7 +182,7 @@ func (s *Summary) Text(zone *time.Location) string {
 		verb = "Searched"
 	}
 	if !s.First.IsZero() {
-		period = timespec.Format(s.First, zone, layout) + " to " + timespec.Format(s.Last, zone, layout)
+		period = cli.FormatTime(s.First, zone, layout) + " to " + cli.FormatTime(s.Last, zone, layout)
 	}
-	return fmt.Sprintf("%s %s: %s, %s, %d unreadable.", verb, period, display.Quantity(s.files, "file"), display.Quantity(s.Lines, "line"), s.Unreadable)
+	return fmt.Sprintf("%s %s: %s, %s, %d unreadable.", verb, period, cli.Quantity(s.files, "file"), cli.Quantity(s.Lines, "line"), s.Unreadable)
 }

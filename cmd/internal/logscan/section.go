@@ -14,7 +14,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/eventwalk"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -347,7 +347,7 @@ func (c *section) event(e event.Event) {
 			c.scan.secretReads.Store(true)
 		}
 	}
-	if strings.HasPrefix(e.Verb, "delete") && bytes.Contains(rawjson.Get(rawjson.Get(c.text, "requestObject"), "dryRun"), []byte(`"All"`)) {
+	if strings.HasPrefix(e.Verb, "delete") && bytes.Contains(jsonscan.Get(jsonscan.Get(c.text, "requestObject"), "dryRun"), []byte(`"All"`)) {
 		annotations := map[string]string{event.DryRunAnnotation: "true"}
 		maps.Copy(annotations, e.Annotations)
 		e.Annotations = annotations

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/gaptext"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/gap"
@@ -59,7 +59,7 @@ func Print(out io.Writer, r *verify.Report) error {
 			losses = append(losses, l.Gap)
 		}
 		fmt.Fprintln(out, "\nIf you know why these are missing and cannot recover them, run mintlog gaps accept ID... --reason TEXT:")
-		if err := gaptext.WriteLosses(out, losses); err != nil {
+		if err := cli.WriteLosses(out, losses); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,7 @@ func inconclusiveReasons(r *verify.Report) (reasons []string) {
 		if !g.AcceptedAt.IsZero() {
 			state = "accepted"
 		}
-		reasons = append(reasons, "there is an "+state+" gap in "+gaptext.Describe(g))
+		reasons = append(reasons, "there is an "+state+" gap in "+cli.DescribeGap(g))
 	}
 	for _, u := range r.Unverified {
 		reasons = append(reasons, printable.Word(u.Namespace)+"/"+printable.Word(u.Credential)+": "+u.Message)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
@@ -18,7 +18,7 @@ func TestVerifySinceDateIsThatUTCDay(t *testing.T) {
 		location, err := time.LoadLocation(zone)
 		require.NoError(t, err)
 		now := time.Date(2026, 12, 20, 9, 0, 0, 0, location)
-		parse := func(text string) time.Time { at, _ := timespec.Parse(text, now); return at }
+		parse := func(text string) time.Time { at, _ := cli.ParseTime(text, now); return at }
 		assert.Equal(t, "2026-12-15", CompleteFrom(parse("2026-12-15"), now).UTC().Format(time.DateOnly), zone)
 		for _, exact := range []string{"", "36h", "2026-12-15 00:30", "2026-12-15T00:00:00+01:00"} {
 			assert.Equal(t, parse(exact), CompleteFrom(parse(exact), now), "%s in %s", exact, zone)

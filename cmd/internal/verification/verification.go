@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/internal/loss"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 )
@@ -37,7 +37,7 @@ func Failure(report *verify.Report, strict bool) error {
 	}
 	fatal := slices.ContainsFunc(report.Log.Doubts, func(d archive.Doubt) bool { return d.Fatal || strict }) ||
 		slices.ContainsFunc(report.Unverified, func(u verify.Unverified) bool { return u.Fatal || strict && u.Reason != verify.ReasonAcceptedGap })
-	if fatal || strict && len(loss.Outstanding(report.Gaps)) > 0 {
+	if fatal || strict && len(coverage.Outstanding(report.Gaps)) > 0 {
 		return errors.New("verification is incomplete: see the reasons above")
 	}
 	return nil

@@ -13,18 +13,17 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
 // Options hold the arguments of the who command.
 type Options struct {
-	Since, Until                             timespec.Flag
+	Since, Until                             cli.TimeFlag
 	Credential, Secret, Namespace, By, Token string
 	Logs, Operations, OwnUsers               []string
 	Denied, KMS, Follow, Strict              bool
@@ -109,19 +108,19 @@ func (f *Options) bind(flags *pflag.FlagSet, archive Archive) {
 		f.bindDeprecated(flags)
 	}
 	logscan.BindCluster(flags)
-	timespec.BindRange(flags, &f.Since, &f.Until)
-	flags.VarP(flagvalue.Text{Value: &f.Output, Check: flagvalue.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json (one object per line) or csv")
+	cli.BindRange(flags, &f.Since, &f.Until)
+	flags.VarP(cli.Text{Value: &f.Output, Check: cli.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json (one object per line) or csv")
 	flags.StringArrayVar(&f.Logs, "log", nil, "read this audit log file, glob or directory (- for stdin)"+instead+", in full unless --since is set; repeatable")
-	flags.VarP(flagvalue.Text{Value: &f.Namespace, Check: flagvalue.NotEmpty}, "namespace", "n", "only this namespace; default: all")
-	flags.Var(flagvalue.Text{Value: &f.By, Check: flagvalue.NotEmpty}, "by", "only requests by this user, or by someone impersonating this user")
-	flags.Var(flagvalue.Text{Value: &f.Token, Check: flagvalue.NotEmpty}, "token", "only requests with a token or certificate whose ID starts with this")
+	flags.VarP(cli.Text{Value: &f.Namespace, Check: cli.NotEmpty}, "namespace", "n", "only this namespace; default: all")
+	flags.Var(cli.Text{Value: &f.By, Check: cli.NotEmpty}, "by", "only requests by this user, or by someone impersonating this user")
+	flags.Var(cli.Text{Value: &f.Token, Check: cli.NotEmpty}, "token", "only requests with a token or certificate whose ID starts with this")
 	flags.StringSliceVar(&f.Operations, "operation", nil, "only these operations: "+strings.Join(changeOperations, ", ")+"; for secret/NAME, request verbs")
 	flags.BoolVar(&f.Denied, "denied", false, "only refused requests")
 	flags.BoolVar(&f.KMS, "kms", false, "list changes to KMSSecrets and Secrets written from a KMS instead")
 	flags.BoolVar(&f.Strict, "strict", false, "exit 1 if a part of the time range is not covered, or if that cannot be checked")
 	flags.IntVar(&f.Limit, "limit", 0, "show only the newest N rows; default: all")
 	flags.StringSliceVar(&f.OwnUsers, "own-user", nil, "usernames of mintlog's components; default: read from the cluster, otherwise all ServiceAccounts in mintlog's namespace")
-	flags.Var(flagvalue.Duration{Value: &f.Deadline, Least: time.Second}, "attribution-deadline", "how long audit events may take to arrive; if unset, the installation's value applies")
+	flags.Var(cli.Duration{Value: &f.Deadline, Least: time.Second}, "attribution-deadline", "how long audit events may take to arrive; if unset, the installation's value applies")
 }
 
 // parse reads the argument and validates the combination of flags.
@@ -154,17 +153,17 @@ func (f *Options) parse(names []string) error {
 		f.Since = ""
 	}
 	return errors.Join(
-		flagvalue.Unless(!f.KMS || f.Credential == "" && f.Secret == "", "--kms cannot be combined with a credential or Secret name"),
-		flagvalue.Unless(!secretaccess.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
-		flagvalue.Unless(f.Limit >= 0, "--limit must not be negative"),
-		flagvalue.Unless(!f.Follow || f.Until == "" && f.Limit == 0 && len(f.Logs) == 0 && f.Secret == "" && !f.Strict,
+		cli.Unless(!f.KMS || f.Credential == "" && f.Secret == "", "--kms cannot be combined with a credential or Secret name"),
+		cli.Unless(!secretaccess.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
+		cli.Unless(f.Limit >= 0, "--limit must not be negative"),
+		cli.Unless(!f.Follow || f.Until == "" && f.Limit == 0 && len(f.Logs) == 0 && f.Secret == "" && !f.Strict,
 			"--follow cannot be combined with --until, --limit, --log, --strict or secret/NAME"),
 	)
 }
 
 func (s *Search) run(ctx context.Context, archive Archive) (err error) {
-	q := changequery.Query{Namespace: s.Namespace, Credential: s.Credential, KMS: s.KMS}
-	if q.Start, q.End, err = timespec.Between(s.Since, s.Until, s.Now); err != nil {
+	q := change.Query{Namespace: s.Namespace, Credential: s.Credential, KMS: s.KMS}
+	if q.Start, q.End, err = cli.Between(s.Since, s.Until, s.Now); err != nil {
 		return err
 	}
 	if len(s.Logs) == 0 {

@@ -7,15 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 )
 
 // surveyArchive finds what the archive cannot speak for in the query's range. It does nothing with --log.
-func (s *Search) surveyArchive(ctx context.Context, q changequery.Query) error {
+func (s *Search) surveyArchive(ctx context.Context, q change.Query) error {
 	if s.archive == nil {
 		return nil
 	}
@@ -71,7 +70,7 @@ func (s *Search) report(c coverage.Coverage) {
 }
 
 func (s *Search) enforceStrict(c coverage.Coverage) error {
-	return flagvalue.Unless(!s.Strict || c.Complete(), "--strict: a part of the time range is not covered")
+	return cli.Unless(!s.Strict || c.Complete(), "--strict: a part of the time range is not covered")
 }
 
 // nothing is the message for an empty result.
@@ -82,11 +81,11 @@ func (s *Search) nothing(c coverage.Coverage) string {
 	period := "found"
 	switch {
 	case !c.From.IsZero() && !c.Until.IsZero():
-		period = "between " + display.When(c.From, s.Now) + " and " + display.When(c.Until, s.Now)
+		period = "between " + cli.When(c.From, s.Now) + " and " + cli.When(c.Until, s.Now)
 	case !c.From.IsZero():
-		period = "since " + display.When(c.From, s.Now)
+		period = "since " + cli.When(c.From, s.Now)
 	case !c.Until.IsZero():
-		period = "before " + display.When(c.Until, s.Now)
+		period = "before " + cli.When(c.Until, s.Now)
 	}
 	if !c.Complete() {
 		return "No match " + period + ", but the search is incomplete."

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // changeColumns are the columns of -o csv. WHO is the user that the request ran as, and THROUGH the impersonator.
@@ -17,7 +17,7 @@ func (s *Search) writeHeader() error {
 	if s.Output != "csv" {
 		return nil
 	}
-	return display.WriteCSVRow(s.Out, changeColumns)
+	return cli.WriteCSVRow(s.Out, changeColumns)
 }
 
 func (a *answer) csvCells() []string {

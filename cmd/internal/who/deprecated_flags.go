@@ -3,12 +3,12 @@ package who
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // bindDeprecated adds the flags of release 0.1.0.
 func (f *Options) bindDeprecated(flags *pflag.FlagSet) {
-	flags.Var(flagvalue.Text{Value: &f.Credential, Check: flagvalue.NotEmpty}, "credential", "only this credential")
+	flags.Var(cli.Text{Value: &f.Credential, Check: cli.NotEmpty}, "credential", "only this credential")
 	flags.StringSliceVar(&f.OwnUsers, "mint-user", nil, "usernames of the mint server")
 	_ = flags.MarkDeprecated("credential", "pass the credential as an argument") // both flags exist
 	_ = flags.MarkDeprecated("mint-user", "use --own-user")

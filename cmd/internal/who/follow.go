@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -27,7 +27,7 @@ const (
 
 // followChanges prints changes as they reach the archive, oldest first, until ctx is done. After the first successful
 // query, it retries failures and resumes where it left off.
-func (s *Search) followChanges(ctx context.Context, q changequery.Query) error {
+func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 	if err := s.writeHeader(); err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (s *Search) followChanges(ctx context.Context, q changequery.Query) error {
 		case err != nil && first:
 			return err
 		case err != nil:
-			s.Warn("The query failed and will be retried: %s", display.Error(err))
+			s.Warn("The query failed and will be retried: %s", cli.ErrorText(err))
 		default:
 			news := s.unreported(s.coverageOf(q.Start, q.End))
 			if !s.behind { // a change that has not arrived yet is what --follow waits for

@@ -9,13 +9,13 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 // readLogs calls found with the selected events of --log.
-func (s *Search) readLogs(ctx context.Context, q changequery.Query, selection *logscan.Selection, found func(e event.Event, cluster string)) (*logscan.Summary, error) {
+func (s *Search) readLogs(ctx context.Context, q change.Query, selection *logscan.Selection, found func(e event.Event, cluster string)) (*logscan.Summary, error) {
 	logs, err := logscan.Read(ctx, logscan.Request{
 		Paths: s.Logs, Cluster: logscan.Cluster(s.Flags), Stdin: s.In, Progress: s.Progress, Warn: s.Warn,
 		From: q.Start, Until: q.End, Now: s.Now, Selection: selection, Event: found,
@@ -35,17 +35,17 @@ type loggedEvents struct {
 	end    time.Time
 }
 
-func (l loggedEvents) Changes(_ context.Context, q changequery.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error {
+func (l loggedEvents) Changes(_ context.Context, q change.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error {
 	o.Now = l.end
-	return changequery.Changes(l.events, q, own, o, handle)
+	return change.Changes(l.events, q, own, o, handle)
 }
 
-func (l loggedEvents) Index(_ context.Context, q changequery.Query) (changequery.Index, error) {
-	return changequery.IndexOf(l.events, q), nil
+func (l loggedEvents) Index(_ context.Context, q change.Query) (change.Index, error) {
+	return change.IndexOf(l.events, q), nil
 }
 
 // answerLog lists password changes from log files. Standard output is the same as from the archive.
-func (s *Search) answerLog(ctx context.Context, q changequery.Query) error {
+func (s *Search) answerLog(ctx context.Context, q change.Query) error {
 	var events []event.Event
 	others := map[[3]string]bool{} // one event of each is enough to suggest a name
 	logs, err := s.readLogs(ctx, q, secretsAndCredentials, func(e event.Event, _ string) {

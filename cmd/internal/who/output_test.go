@@ -15,7 +15,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -88,7 +88,7 @@ func TestSecretAddresses(t *testing.T) {
 		}
 		var printed strings.Builder
 		s := &Search{Options: &Options{Output: "csv"}, Out: &printed, Progress: io.Discard}
-		require.ErrorContains(t, s.printAccess(changequery.Query{}, collector, ""), "the result is incomplete")
+		require.ErrorContains(t, s.printAccess(change.Query{}, collector, ""), "the result is incomplete")
 		out := printed.String()
 		assert.Equal(t, 1+listed+1, strings.Count(out, "\n"), "a header, the addresses and one row for the rest")
 		assert.Equal(t, 1, strings.Count(out, ",true\n"))
@@ -119,7 +119,7 @@ func TestOperationID(t *testing.T) {
 				var out strings.Builder
 				s := &Search{Options: &Options{Output: format}, Source: loggedEvents{c.events, now}, Out: &out, Progress: io.Discard, Now: now}
 				s.accounts = Accounts{Listed: []*crosscheck.History{history}, History: func(string, string) *crosscheck.History { return history }}
-				require.NoError(t, s.Answer(t.Context(), changequery.Query{}))
+				require.NoError(t, s.Answer(t.Context(), change.Query{}))
 				assert.Equal(t, []string{c.source}, fieldValues(t, format, out.String(), "source", "SOURCE"))
 				assert.Equal(t, []string{"0123abcd"}, fieldValues(t, format, out.String(), "operationID", "OPERATION_ID"))
 			})

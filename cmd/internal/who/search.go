@@ -9,12 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/display"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -59,7 +58,7 @@ func (s *Search) Warn(format string, a ...any) {
 }
 
 // eachChange calls handle with the changes that the flags select, newest first.
-func (s *Search) eachChange(ctx context.Context, q changequery.Query, handle func(*crosscheck.Row) error) error {
+func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*crosscheck.Row) error) error {
 	o := attribution.JoinOptions{Now: s.Now, Deadline: s.Deadline}
 	check := crosscheck.Options{Start: q.Start, End: q.End, Coverage: &s.coverage, Newest: s.newestRow, Now: s.Now, Deadline: s.Deadline}
 	if s.accounts.History != nil {
@@ -71,14 +70,14 @@ func (s *Search) eachChange(ctx context.Context, q changequery.Query, handle fun
 			q.End = q.End.Add(crosscheck.Margin)
 		}
 	}
-	var known *changequery.Index
+	var known *change.Index
 	checker := crosscheck.New(check, func(c *crosscheck.Row) error {
 		if !s.wantsSender(&c.Event) || !s.wantsChange(c.Change) {
 			return nil
 		}
 		if s.Credential != "" && c.Event.IsCollectionDelete() { // it matches any name, in any namespace
 			if known == nil {
-				index, err := s.Source.Index(ctx, changequery.Query{Namespace: s.Namespace, Credential: s.Credential})
+				index, err := s.Source.Index(ctx, change.Query{Namespace: s.Namespace, Credential: s.Credential})
 				if err != nil {
 					return err
 				}
@@ -97,7 +96,7 @@ func (s *Search) eachChange(ctx context.Context, q changequery.Query, handle fun
 }
 
 func (s *Search) wantsSender(e *event.Event) bool {
-	return (s.By == "" || display.IsUser(attribution.ActorOf(e), s.By)) && (s.Token == "" || attribution.HasToken(e, s.Token))
+	return (s.By == "" || cli.IsUser(attribution.ActorOf(e), s.By)) && (s.Token == "" || attribution.HasToken(e, s.Token))
 }
 
 func (s *Search) wantsChange(c *attribution.Change) bool {
@@ -115,7 +114,7 @@ func (s *Search) show(c *crosscheck.Row) error {
 		s.Warn(`"failed" means that these files have no matching Secret write by mintlog. Include the logs of every kube-apiserver, and check --own-user.`)
 	}
 	if c.Contradicted {
-		s.Warn("Ignored unsigned rows that contradict signed ones. The archive may have been tampered with; run mintlog verify%s", suggest.Flags(s.Flags))
+		s.Warn("Ignored unsigned rows that contradict signed ones. The archive may have been tampered with; run mintlog verify%s", cli.ClusterArguments(s.Flags))
 	}
 	if s.Output != "table" {
 		a := newAnswer(c)
@@ -123,7 +122,7 @@ func (s *Search) show(c *crosscheck.Row) error {
 			a.Credential = c.Event.ObjectRef.Resource + "/" + c.Event.ObjectRef.Name
 		}
 		if s.Output == "csv" {
-			return display.WriteCSVRow(s.Out, a.csvCells())
+			return cli.WriteCSVRow(s.Out, a.csvCells())
 		}
 		return printable.WriteJSON(s.Out, a, "")
 	}
@@ -143,7 +142,7 @@ func (s *Search) show(c *crosscheck.Row) error {
 
 // list shows changes until enough returns true for one. It returns their namespaces, and the coverage of the part of the
 // range that it has searched.
-func (s *Search) list(ctx context.Context, q changequery.Query, enough func(*attribution.Change) bool) (namespaces []string, searched coverage.Coverage, err error) {
+func (s *Search) list(ctx context.Context, q change.Query, enough func(*attribution.Change) bool) (namespaces []string, searched coverage.Coverage, err error) {
 	if err := s.surveyArchive(ctx, q); err != nil {
 		return nil, searched, err
 	}
@@ -170,7 +169,7 @@ func (s *Search) list(ctx context.Context, q changequery.Query, enough func(*att
 }
 
 // Answer lists the changes. An unfiltered table of one credential ends with its current state.
-func (s *Search) Answer(ctx context.Context, q changequery.Query) error {
+func (s *Search) Answer(ctx context.Context, q change.Query) error {
 	if err := s.writeHeader(); err != nil {
 		return err
 	}
@@ -214,9 +213,9 @@ func (s *Search) Answer(ctx context.Context, q changequery.Query) error {
 }
 
 // explainEmpty looks for a mistyped name. An unknown credential is an error; a user or namespace may just be idle.
-func (s *Search) explainEmpty(ctx context.Context, q changequery.Query) error {
+func (s *Search) explainEmpty(ctx context.Context, q change.Query) error {
 	if s.By != "" || s.Namespace != "" {
-		index, err := s.Source.Index(ctx, changequery.Query{Start: q.Start, End: q.End})
+		index, err := s.Source.Index(ctx, change.Query{Start: q.Start, End: q.End})
 		if err != nil {
 			return err
 		}
@@ -230,7 +229,7 @@ func (s *Search) explainEmpty(ctx context.Context, q changequery.Query) error {
 	if s.Credential == "" || s.allowUnknown {
 		return nil
 	}
-	index, err := s.Source.Index(ctx, changequery.Query{Namespace: s.Namespace})
+	index, err := s.Source.Index(ctx, change.Query{Namespace: s.Namespace})
 	if err != nil || slices.Contains(index.Credentials, s.Credential) {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -27,7 +27,7 @@ func TestWhoPrintsOnlyTheGapsOfTheRange(t *testing.T) {
 		{Source: "file:closed", Until: night, ClosedAt: night},
 	}}.Coverage(time.Time{}, time.Time{})
 	s.Source = loggedEvents{nil, night}
-	require.NoError(t, s.Answer(t.Context(), changequery.Query{Start: night.Add(-time.Hour)}))
+	require.NoError(t, s.Answer(t.Context(), change.Query{Start: night.Add(-time.Hour)}))
 	assert.Regexp(t, `^Not covered: .*open gap in "file:inside".*\nNo match since 12:10:00, but the search is incomplete.\nSearched .*\n$`, out.String())
 }
 
@@ -39,6 +39,6 @@ func TestWhoTableDistinguishesARepeatedHour(t *testing.T) {
 	s := &Search{Options: &Options{Output: "table"}, Out: &out, Progress: t.Output(), Now: first.Add(9 * time.Hour).In(berlin)}
 	events := []event.Event{auditlog.Mint(first, 1), auditlog.Mint(first.Add(30*time.Minute), 2)}
 	s.Source = loggedEvents{events, s.Now}
-	require.NoError(t, s.Answer(t.Context(), changequery.Query{}))
+	require.NoError(t, s.Answer(t.Context(), change.Query{}))
 	assert.Regexp(t, `\n02:10:00\+01:00 .*\n02:40:00\+02:00 `, out.String())
 }

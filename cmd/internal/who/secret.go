@@ -9,12 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
-	"github.com/mintlog/mintlog/cmd/internal/flagvalue"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 )
 
@@ -22,7 +20,7 @@ import (
 const longestWatch = time.Hour
 
 // answerSecret lists who wrote, read or may have read a Secret.
-func (s *Search) answerSecret(ctx context.Context, q changequery.Query) error {
+func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 	verbs, err := secretVerbs(s.Operations)
 	if err != nil {
 		return err
@@ -62,7 +60,7 @@ func secretVerbs(operations []string) (verbs []string, err error) {
 	return verbs, nil
 }
 
-func (s *Search) answerSecretFromArchive(ctx context.Context, q changequery.Query, collector *secretaccess.Collector, wantsReads bool) error {
+func (s *Search) answerSecretFromArchive(ctx context.Context, q change.Query, collector *secretaccess.Collector, wantsReads bool) error {
 	wider := q
 	if !q.Start.IsZero() {
 		wider.Start = q.Start.Add(-longestWatch)
@@ -87,12 +85,12 @@ func (s *Search) answerSecretFromArchive(ctx context.Context, q changequery.Quer
 		s.coverage.Exclude(coverage.Span{Cause: coverage.Unreadable, Detail: "some rows are not readable audit events"})
 	}
 	summary := fmt.Sprintf("Searched VictoriaLogs since %s: %s, %d unreadable. Signatures were not checked.",
-		timespec.Format(q.Start, s.Now.Location(), time.DateTime), display.Quantity(found.Rows, "matching row"), found.Unreadable)
-	return errors.Join(s.printAccess(q, collector, summary), flagvalue.Unless(found.Unreadable == 0, "the result may be incomplete: some rows are not readable audit events"))
+		cli.FormatTime(q.Start, s.Now.Location(), time.DateTime), cli.Quantity(found.Rows, "matching row"), found.Unreadable)
+	return errors.Join(s.printAccess(q, collector, summary), cli.Unless(found.Unreadable == 0, "the result may be incomplete: some rows are not readable audit events"))
 }
 
 // printAccess prints the rows. The notes and the summary follow a table, and go to stderr with the other formats.
-func (s *Search) printAccess(q changequery.Query, collector *secretaccess.Collector, summary string) error {
+func (s *Search) printAccess(q change.Query, collector *secretaccess.Collector, summary string) error {
 	rows, err := collector.Rows(s.Limit)
 	if err != nil {
 		return err
@@ -108,7 +106,7 @@ func (s *Search) printAccess(q changequery.Query, collector *secretaccess.Collec
 		notes = append(notes, "No request names this Secret. Check its name and namespace.")
 	}
 	if collector.Refused > 0 {
-		notes = append(notes, display.Quantity(int64(collector.Refused), "refused request")+" not shown; use --denied.")
+		notes = append(notes, cli.Quantity(int64(collector.Refused), "refused request")+" not shown; use --denied.")
 	}
 	for _, span := range searched.Missing {
 		notes = append(notes, printable.Escape(span.String()))

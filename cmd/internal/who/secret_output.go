@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/display"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
-	"github.com/mintlog/mintlog/cmd/internal/timespec"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -42,7 +41,7 @@ func (s *Search) accessTable(rows []secretaccess.Row) string {
 }
 
 func (s *Search) accessCells(r *secretaccess.Row) []string {
-	cells := []string{timespec.Format(r.Time, s.Now.Location(), time.DateTime)}
+	cells := []string{cli.FormatTime(r.Time, s.Now.Location(), time.DateTime)}
 	if s.logs != nil && len(s.logs.Clusters) > 1 {
 		cells = append(cells, printable.Word(r.Cluster))
 	}
@@ -65,7 +64,7 @@ func (s *Search) accessCells(r *secretaccess.Row) []string {
 	case attribution.EffectRefused:
 		verb += fmt.Sprintf(" (%d)", r.Code)
 	}
-	who := display.ShortActor(r.Actor())
+	who := cli.ShortActor(r.Actor())
 	if r.Count > 1 {
 		who += fmt.Sprintf(" (%d times)", r.Count)
 	}
@@ -73,13 +72,13 @@ func (s *Search) accessCells(r *secretaccess.Row) []string {
 	if r.ManyAddresses {
 		address += " and others"
 	}
-	return append(cells, verb, who, address, display.Program(r.UserAgent))
+	return append(cells, verb, who, address, cli.Program(r.UserAgent))
 }
 
 // writeAccessCSV uses WHO and THROUGH as the CSV of password changes does.
 func writeAccessCSV(out io.Writer, rows []secretaccess.Row) error {
 	const layout = "2006-01-02T15:04:05.000Z"
-	err := display.WriteCSVRow(out, []string{
+	err := cli.WriteCSVRow(out, []string{
 		"TIME", "FIRST", "COUNT", "NAMESPACE", "SECRET", "ACCESS", "VERB", "EFFECT", "WHO", "THROUGH", "PERSON", "ADDRESS", "AGENT", "TOKEN",
 		"CLUSTER", "MANY_ADDRESSES",
 	})
@@ -89,7 +88,7 @@ func writeAccessCSV(out io.Writer, rows []secretaccess.Row) error {
 		if r.ActingAs != "" {
 			who, through = r.ActingAs, r.Who
 		}
-		err = display.WriteCSVRow(out, []string{
+		err = cli.WriteCSVRow(out, []string{
 			r.Time.UTC().Format(layout), r.FirstTime.UTC().Format(layout), strconv.Itoa(r.Count), r.Namespace, r.Secret,
 			string(r.Access), r.Verb, string(r.Effect), who, through, r.Person, r.Address, r.UserAgent, r.Token, r.Cluster, strconv.FormatBool(r.ManyAddresses),
 		})

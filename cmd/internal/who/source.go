@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/suggest"
-	"github.com/mintlog/mintlog/internal/changequery"
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -17,8 +17,8 @@ import (
 // A Source holds password changes.
 type Source interface {
 	// Changes calls handle with the changes that the query selects, newest first.
-	Changes(ctx context.Context, q changequery.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error
-	Index(context.Context, changequery.Query) (changequery.Index, error)
+	Changes(ctx context.Context, q change.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error
+	Index(context.Context, change.Query) (change.Index, error)
 }
 
 // An Archive is an installation's VictoriaLogs, together with what its cluster knows.
@@ -29,13 +29,13 @@ type Archive interface {
 	Connect(context.Context, *Search) error
 	// Refresh reads the installation's keys and gaps again.
 	Refresh(context.Context)
-	Survey(context.Context, changequery.Query) (coverage.Archive, error)
+	Survey(context.Context, change.Query) (coverage.Archive, error)
 	// ReadAccounts starts a new reading of the accounts. With list, it reads all that the flags select at once.
 	ReadAccounts(ctx context.Context, list bool) Accounts
 	// State describes the current password of the search's credential. request is the newest that set a password, or nil.
 	// It returns "" if there is no cluster to ask.
 	State(ctx context.Context, namespace string, request *crosscheck.Row) string
-	SecretRequests(ctx context.Context, q changequery.Query, name string, handle func(event.Event)) (SecretRows, error)
+	SecretRequests(ctx context.Context, q change.Query, name string, handle func(event.Event)) (SecretRows, error)
 }
 
 // Accounts are what the credentials API shows. The zero value means that it is not asked.
@@ -64,7 +64,7 @@ func (s *Search) identities() attribution.Identities {
 
 // Suggest returns a line with a command of the kubectl plugin for the search's credential.
 func (s *Search) Suggest(verb, namespace string) string {
-	return "\n  " + suggest.Command(s.Flags, "kubectl", "credentials", verb, s.Credential, "-n", namespace)
+	return "\n  " + cli.Suggest(s.Flags, "kubectl", "credentials", verb, s.Credential, "-n", namespace)
 }
 
 func (s *Search) currentState(ctx context.Context, namespace string) (state string) {

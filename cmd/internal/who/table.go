@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/display"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -22,7 +22,7 @@ func newLine(c *attribution.Change, now time.Time) line {
 	e := &c.Event
 	namespace, credential := e.Account()
 	l := line{
-		when: display.When(e.RequestReceivedTimestamp, now), credential: printable.Word(namespace) + "/" + printable.Word(cmp.Or(credential, "*")),
+		when: cli.When(e.RequestReceivedTimestamp, now), credential: printable.Word(namespace) + "/" + printable.Word(cmp.Or(credential, "*")),
 		what: c.Describe(), from: "-", with: "-",
 	}
 	switch unrequested := c.Class.Kind() == attribution.KindCommit; {
@@ -35,7 +35,7 @@ func newLine(c *attribution.Change, now time.Time) line {
 	case c.ByPlatform():
 		l.who = attribution.Platform
 	default:
-		l.who, l.from, l.with = display.Actor(attribution.ActorOf(e)), printable.Word(attribution.Address(e)), display.Program(e.UserAgent)
+		l.who, l.from, l.with = cli.Actor(attribution.ActorOf(e)), printable.Word(attribution.Address(e)), cli.Program(e.UserAgent)
 		if id := []rune(attribution.TokenID(e)); len(id) > 0 {
 			l.token = printable.Word(string(id[:min(8, len(id))]))
 		}

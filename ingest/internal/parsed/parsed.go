@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/ingest"
-	"github.com/mintlog/mintlog/internal/rawjson"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // MaxDepth is the nesting of the deepest value that Restore reads: an element of a list in user.extra.
@@ -65,7 +65,7 @@ func Restore(record []byte, at time.Time) (Event, error) {
 	root := &object{shape: eventShape}
 	var e Event
 	timed := false
-	for quoted, value := range rawjson.Members(record) {
+	for quoted, value := range jsonscan.Members(record) {
 		name := string(quoted)
 		if rest, lifted := strings.CutPrefix(name, "user_"); lifted {
 			name = "user." + rest
@@ -122,7 +122,7 @@ func (o *object) put(name string, value []byte) error {
 	if value[0] != '{' {
 		return &ingest.DecodeError{Reason: ingest.Malformed, Detail: head + " must be an object"}
 	}
-	for name, value := range rawjson.Members(value) {
+	for name, value := range jsonscan.Members(value) {
 		if innerShape.has(string(name)) {
 			if err := o.objects[i].put(string(name), value); err != nil {
 				return err
@@ -138,7 +138,7 @@ func (o *object) unstring(name string, value []byte) []byte {
 	if value[0] != '"' || !list && (o.shape.open || name != "code") {
 		return value
 	}
-	text := rawjson.AppendText(nil, value)
+	text := jsonscan.AppendText(nil, value)
 	if !list {
 		if code, err := strconv.Atoi(string(text)); err == nil {
 			return []byte(strconv.Itoa(code))

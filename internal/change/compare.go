@@ -1,0 +1,112 @@
+package change
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// maxRevision keeps a forged row from making the next revision overflow.
+const maxRevision = 1 << 30
+
+// A Stored is a row that VictoriaLogs has, whoever wrote it.
+type Stored struct {
+	Time               time.Time
+	Namespace, Version string
+	// Derived is set if the row has the ID of a change, and Matches if it also says what the events say.
+	Derived, Matches bool
+
+	revision       int
+	digest         [sha256.Size]byte
+	key, signature string
+}
+
+// Signer returns the key that signed the row, or nil.
+func (s *Stored) Signer() ed25519.PublicKey {
+	key, keyErr := base64.StdEncoding.DecodeString(s.key)
+	signature, err := base64.StdEncoding.DecodeString(s.signature)
+	if keyErr != nil || err != nil || len(key) != ed25519.PublicKeySize || !ed25519.Verify(key, signedText(s.digest), signature) {
+		return nil
+	}
+	return key
+}
+
+// A Missing is a row that VictoriaLogs should have and has not.
+type Missing struct {
+	Row
+	Correction bool // the change has a row, which says something else
+	InGap      bool
+}
+
+// A Comparison takes the stored rows of a period, and then its changes.
+type Comparison struct {
+	Stored  map[string][]*Stored // by change ID
+	Missing map[string]Missing   // by change ID
+
+	cluster string
+}
+
+// NewComparison returns an empty comparison.
+func NewComparison(cluster string) *Comparison {
+	return &Comparison{Stored: map[string][]*Stored{}, Missing: map[string]Missing{}, cluster: cluster}
+}
+
+// AddStored adds a row of VictoriaLogs. It keeps no reference to it.
+func (c *Comparison) AddStored(r Row) {
+	revision, _ := strconv.Atoi(r["revision"])
+	c.Stored[r["change_id"]] = append(c.Stored[r["change_id"]], &Stored{
+		Time: r.Time(), Namespace: r["namespace"], Version: r["version"],
+		revision: min(max(revision, 1), maxRevision), digest: r.digest(), key: r["key"], signature: r["signature"],
+	})
+}
+
+// AddChange compares a change with its stored rows. A commit that had a row before its request arrived keeps its ID.
+func (c *Comparison) AddChange(change *attribution.Change) {
+	ids := []string{changeID(c.cluster, &change.Event)}
+	if change.Commit != nil {
+		ids = append(ids, changeID(c.cluster, change.Commit))
+	}
+	hasRows := false
+	for _, id := range ids {
+		if len(c.Stored[id]) > 0 {
+			hasRows = true
+			c.compare(id, change)
+		}
+	}
+	// If signed events contradict each other, the row reports the one that took effect.
+	_, contradicted := c.Missing[ids[0]]
+	if !hasRows && isFinal(change) && change.Effect != attribution.EffectRefused && change.Class.Outcome != attribution.DryRun &&
+		(!contradicted || change.Effect == attribution.EffectDone) {
+		c.Missing[ids[0]] = Missing{Row: render(c.cluster, change, ids[0], 1), InGap: change.InGap}
+	}
+}
+
+func isFinal(c *attribution.Change) bool { return !c.Pending || Conclusive(c.Class) }
+
+func (c *Comparison) compare(id string, change *attribution.Change) {
+	rows, newest := c.Stored[id], 0
+	for _, s := range rows {
+		s.Derived, s.Matches = true, s.Matches || s.digest == render(c.cluster, change, id, s.revision).digest()
+		newest = max(newest, s.revision)
+	}
+	if slices.ContainsFunc(rows, func(s *Stored) bool { return s.Matches && s.revision == newest }) {
+		delete(c.Missing, id)
+	} else if isFinal(change) {
+		c.Missing[id] = Missing{Row: render(c.cluster, change, id, min(newest+1, maxRevision)), Correction: true, InGap: change.InGap}
+	}
+}
+
+// Reopened returns the gaps as if none were closed. A replay closes a gap with unsigned events, which no row rests on.
+func Reopened(gaps []gap.Gap) []gap.Gap {
+	gaps = slices.Clone(gaps)
+	for i := range gaps {
+		gaps[i].ClosedAt = time.Time{}
+	}
+	return gaps
+}
