@@ -44,7 +44,7 @@ test-race: ## run the race detector on store, ingest, projector and mint/informe
 
 test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
 	@./test/tools/build.sh cluster
-	go test -vet=off -count=1 -timeout 60m -p 1 -v -tags cluster ./test/cluster/...
+	go test -vet=off -count=1 -timeout 60m -p 1 -v -tags cluster ./test/suites/cluster/...
 
 lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 	./test/tools/lint.sh
@@ -52,7 +52,7 @@ lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 generate: ## regenerate API code, dashboards, reference pages and version numbers
 	./mint/api/generate.sh
 	go -C deploy/dashboards/generator run . ../mintlog
-	MINTLOG_GENERATE=1 go test -vet=off -count=1 -p 1 -run '^TestGenerated' ./cmd/... ./store/attribution/logsql ./test/reference
+	MINTLOG_GENERATE=1 go test -vet=off -count=1 -p 1 -run '^TestGenerated' ./cmd/... ./store/attribution/logsql ./test/framework/reference
 
 bench: tools ## run the benchmarks and print one table
 	$(RUN) ./test/bench $(ARGS)
@@ -65,7 +65,7 @@ release: ## build the release artifacts into build/release; SYSTEMS=linux/amd64 
 
 sandbox: ## start the local servers and mintlog, and leave them running (.sandbox/env)
 	@./test/tools/build.sh sandbox
-	@$(RUN) ./test/sandbox/up
+	@$(RUN) ./test/framework/sandbox/up
 
 sandbox-down: ## stop the sandbox
-	@$(RUN) ./test/sandbox/up --down
+	@$(RUN) ./test/framework/sandbox/up --down

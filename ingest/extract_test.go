@@ -9,7 +9,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func extract(format envelope.Format, text string) (events []event.Event, problems []Problem) {

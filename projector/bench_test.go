@@ -25,10 +25,10 @@ import (
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // startCluster starts the cluster for the first test that needs it.

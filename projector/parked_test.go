@@ -20,7 +20,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // newUngranted returns an account that the projector may not read. A deleted account looks the same to it.

@@ -18,7 +18,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 func TestUpgradeCompletesAfterAnInterruptionAtEveryRequest(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestACommitThatComesAfterTheEventOfALeftClientIsStillAttributed(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func namespaceList(names ...string) map[string]any {

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/mintlog/mintlog/test/reference"
+	"github.com/mintlog/mintlog/test/framework/reference"
 )
 
 func TestGeneratedCommandReference(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/archive"
-	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")

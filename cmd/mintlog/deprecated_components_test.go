@@ -19,9 +19,9 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/certificate"
 	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // runUntilCleanup runs a component for the rest of the test.

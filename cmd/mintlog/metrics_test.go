@@ -23,7 +23,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/mintlog/mintlog/ingest/fluentbit"
-	"github.com/mintlog/mintlog/test/reference"
+	"github.com/mintlog/mintlog/test/framework/reference"
 )
 
 // frontProxyAuthority is the URL of what answers the one question that the mint server asks before it counts anything.
@@ -121,7 +121,7 @@ func TestEveryMetricIsPrefixedAndNoLabelHoldsAName(t *testing.T) {
 	for _, row := range everyMetric(t) {
 		require.Regexp(t, known, row)
 		for _, label := range []string{"user", "username", "by", "caller", "who", "name"} {
-			if label == "user" && strings.Contains(row, "user is empty without --metrics-user-names") { // test/dashboards checks that
+			if label == "user" && strings.Contains(row, "user is empty without --metrics-user-names") { // test/suites/dashboards checks that
 				continue
 			}
 			require.NotContains(t, row, "`"+label+"`")

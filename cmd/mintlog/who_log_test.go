@@ -12,7 +12,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 var savedLogStart = time.Date(2020, 5, 4, 8, 0, 0, 0, time.UTC)

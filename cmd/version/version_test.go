@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/reference"
+	"github.com/mintlog/mintlog/test/framework/reference"
 )
 
 func TestCommitComesFromVCSOrPseudoVersion(t *testing.T) {

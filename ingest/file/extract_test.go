@@ -10,7 +10,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func TestEveryShapeIsReadInItsFormatAndReportedInAnother(t *testing.T) {

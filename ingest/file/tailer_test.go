@@ -22,7 +22,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // recorder is a Publisher and a GapRecorder that keeps what it acknowledged.

@@ -15,10 +15,10 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/auditlog"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/victorialogs"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // A pipeline is a stream, an archiver and VictoriaLogs, with one archived mint.

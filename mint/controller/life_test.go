@@ -29,7 +29,7 @@ import (
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/mint/webhook/webhooktest"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // A verifier that were made anew would have another salt, and break whoever has a copy of it.

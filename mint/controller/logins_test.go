@@ -19,7 +19,7 @@ import (
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestReappliedAccountSet(t *testing.T) {

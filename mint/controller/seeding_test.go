@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestOfAnApplicationThatRanBeforeItsKindHadABlockNothingIsSeededAndNothingChanges(t *testing.T) {

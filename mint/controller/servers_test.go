@@ -31,10 +31,10 @@ import (
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/webhook"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 type object = map[string]any

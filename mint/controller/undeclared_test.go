@@ -19,8 +19,8 @@ import (
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // stopped is an accounts role whose cache is as it is now: from here on it is behind.

@@ -37,10 +37,10 @@ import (
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/postgres"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/postgres"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { suite.Main(m, 0) }

@@ -23,8 +23,8 @@ import (
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/mint/webhook/webhooktest"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // newHook starts a webhook that knows a format and the accounts app and eve.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/webhook"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // expression is a block whose only source is that expression.

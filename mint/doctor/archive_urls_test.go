@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/archive"
-	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 // The flags are those of the victoria-logs-cluster chart.

@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/format"
-	"github.com/mintlog/mintlog/test/debian"
+	"github.com/mintlog/mintlog/test/framework/debian"
 )
 
 const thousand = 1000

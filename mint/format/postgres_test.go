@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/format"
-	"github.com/mintlog/mintlog/test/postgres"
+	"github.com/mintlog/mintlog/test/framework/postgres"
 )
 
 func startPostgreSQL(t *testing.T) *postgres.Postgres {

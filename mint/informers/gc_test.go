@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestGCHeadroom(t *testing.T) {

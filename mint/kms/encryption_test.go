@@ -13,8 +13,8 @@ import (
 
 	"github.com/mintlog/mintlog/mint/kms"
 	"github.com/mintlog/mintlog/mint/kms/wire/wiretest"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestAnHTTPSHostWithoutCertificatesSyncsAndIsReportedAsUnencrypted(t *testing.T) {

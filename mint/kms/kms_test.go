@@ -31,10 +31,10 @@ import (
 	"github.com/mintlog/mintlog/mint/kms"
 	"github.com/mintlog/mintlog/mint/kms/wire/wiretest"
 	"github.com/mintlog/mintlog/mint/policyprobe"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // One operator serves all tests, each of which has a namespace and so a path of its own in the one KMS. Beside it there is

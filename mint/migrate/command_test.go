@@ -18,9 +18,9 @@ import (
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/migrate"
 	"github.com/mintlog/mintlog/mint/webhook"
-	"github.com/mintlog/mintlog/test/postgres"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/postgres"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // A scenario is one application, in a namespace of its own, that is migrated with the mintlog command.

@@ -43,9 +43,9 @@ import (
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/migrate"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 type object = map[string]any

@@ -20,8 +20,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/mintlog/mintlog/test/debian"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // page mints as soon as it is open, with a POST that a browser sends to another origin without asking it first, and then

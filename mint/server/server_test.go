@@ -29,10 +29,10 @@ import (
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/server"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/suite"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 const (

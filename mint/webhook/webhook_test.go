@@ -32,8 +32,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/webhook"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 const plaintext = "hunter2-the-plaintext"

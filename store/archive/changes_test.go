@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 // commitOf is the mint server's write of the Secret for a request.

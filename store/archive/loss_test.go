@@ -18,9 +18,9 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func connectStream(t *testing.T, o stream.Options) *stream.Stream {

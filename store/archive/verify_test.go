@@ -18,7 +18,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 // An archived is a log of two namespaces and two days, exported as VictoriaLogs has it. It can be changed at will, which

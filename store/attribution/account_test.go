@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func TestClockSkewIsNotARestore(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // The identities that the accounts file has.

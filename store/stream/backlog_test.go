@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func TestArchiveBacklog(t *testing.T) {

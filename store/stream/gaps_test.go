@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // lost is the i-th gap of a file's log: of a second, and a minute behind the one before.

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
-	"github.com/mintlog/mintlog/test/output"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func testOptions(t testing.TB) Options {

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/mintlog/mintlog/test/ha"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/suites/ha"
 )
 
 const (

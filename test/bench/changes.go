@@ -19,9 +19,9 @@ import (
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/auditlog"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 func init() {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 // logBegan is the time of a log's first line.

@@ -16,7 +16,7 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/format"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 const stepsCredential = "postgres-mint.u0"

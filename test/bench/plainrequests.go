@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // plainRequests times a read, a patch and another read of an ordinary Secret at each interval, until stop is closed. An

@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 const (

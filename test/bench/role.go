@@ -23,7 +23,7 @@ import (
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/mint/informers"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // A role is mintlog's accounts role in this process, or its caches alone.

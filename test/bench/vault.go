@@ -21,10 +21,10 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/postgres"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/postgres"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
-	"github.com/mintlog/mintlog/test/debian"
-	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 const (

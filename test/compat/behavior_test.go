@@ -13,7 +13,7 @@ import (
 
 	"github.com/mintlog/mintlog/test/compat/behavior"
 	"github.com/mintlog/mintlog/test/compat/surface"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 const behaviorFile = "behavior.yaml"

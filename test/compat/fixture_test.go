@@ -21,9 +21,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/rest"
 
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 // The contents of a fixture, testdata/<release>/stored.zip.

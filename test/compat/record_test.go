@@ -27,10 +27,10 @@ import (
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/victorialogs"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 var releases = flag.String("releases", "", "VERSION=BINARY of the release to record; more, separated by commas, then run on its data in turn")

@@ -12,9 +12,9 @@ import (
 
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/victorialogs"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // These checks are for what fixtures contain since 0.4.0.

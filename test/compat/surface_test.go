@@ -83,7 +83,7 @@ func flatten(prefix string, values, into map[string]any) {
 
 func TestReleasedChartValuesAreAccepted(t *testing.T) {
 	const chart = repository + "deploy/chart/mintlog/"
-	// The mode is inferred from the other values, which test/chart checks by rendering.
+	// The mode is inferred from the other values, which test/suites/chart checks by rendering.
 	// The default of crds.helmReleases changed because it overwrote the CRD of Flux: see docs/guides/upgrade.md.
 	changedDefaults := []string{"mode", "shape", "crds.helmReleases"}
 	valid, defaults := parse[*schema](t, readFile(t, chart+"values.schema.json")), map[string]any{}

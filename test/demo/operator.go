@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"github.com/mintlog/mintlog/test/postgres"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/postgres"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // An operator stands in for the database's: it watches the account Secrets that ask for a reload and applies the stored

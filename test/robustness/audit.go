@@ -13,8 +13,8 @@ import (
 
 	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 const auditInterval = 20 * time.Second

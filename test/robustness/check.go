@@ -12,7 +12,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/postgres"
+	"github.com/mintlog/mintlog/test/framework/postgres"
 )
 
 // A Verdict is what is found when a run is held against what mintlog promises.

@@ -18,10 +18,10 @@ import (
 
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/victorialogs"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // A house is a cluster with each part of mintlog in a process of its own. Many runs take place in it, and share its faults.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // A mutant is mintlog with one mistake in it, and the run by which the machine has to find it.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 // mutantClusters is the number of clusters that try mutants at the same time. Each spends most of its time waiting.

@@ -19,8 +19,8 @@ import (
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // This file has the faults after which an operator follows a procedure of docs/guides/back-up-and-restore.md.

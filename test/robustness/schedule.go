@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // A Schedule is all that a run does. It follows from its seed and its length.

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/mintlog/mintlog/test/sandbox"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // runAll plays some runs at a time, and holds each against what is to be seen when it has settled, while others play.

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/archive"
-	"github.com/mintlog/mintlog/test/victorialogs"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // forger is the user that forged rows name. Nobody makes requests as this user.

@@ -13,7 +13,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 // A watcher keeps each version of each account Secret. It watches etcd: who watches through a kube-apiserver that is killed misses

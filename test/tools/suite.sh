@@ -26,7 +26,7 @@ case ${1:-} in
     # These mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
     echo "running the tests: the first result takes two to three minutes"
     export MINTLOG_NO_SYSTEM_PACKAGES=1 MINTLOG_NO_CONTROLLER_MANAGER=1
-    run -p 4 -skip "$expression" <<<"./store/stream ./test/e2e ./mint/controller ./store/archive $main"
+    run -p 4 -skip "$expression" <<<"./store/stream ./test/suites/e2e ./mint/controller ./store/archive $main"
     ;;
   extended)
     mixed=
@@ -36,7 +36,7 @@ case ${1:-} in
       mixed+=$found$'\n'
     done
     command -v fluent-bit >/dev/null ||
-      echo "NOT RUN: no fluent-bit in PATH, so test/shippers checks only Fluent Bit's configuration and record shapes"
+      echo "NOT RUN: no fluent-bit in PATH, so test/suites/shippers checks only Fluent Bit's configuration and record shapes"
     status=0
     run -p 3 <<<"$extended" || status=1
     sort -u <<<"$mixed" | run -p 3 -run "$expression" || status=1

@@ -20,9 +20,9 @@ import (
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
-	"github.com/mintlog/mintlog/test/natsserver"
-	"github.com/mintlog/mintlog/test/sandbox/process"
-	"github.com/mintlog/mintlog/test/wait"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // line is the i-th mint of an account as kube-apiserver records it.

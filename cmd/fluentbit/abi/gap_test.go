@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/natsserver"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
 )
 
 func TestDamagedEventIsAGapInTheStream(t *testing.T) {

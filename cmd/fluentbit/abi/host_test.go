@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/debian"
+	"github.com/mintlog/mintlog/test/framework/debian"
 )
 
 // What FLBPluginFlushCtx and the others answer.

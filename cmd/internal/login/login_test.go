@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// PgBouncer sends these errors from 1.20 on. test/engines runs the installed PgBouncer, which is 1.18 on Debian 12.
+// PgBouncer sends these errors from 1.20 on. test/suites/engines runs the installed PgBouncer, which is 1.18 on Debian 12.
 func TestDatabaseErrorBeforeAuthentication(t *testing.T) {
 	for _, code := range []string{"3D000", "42501"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

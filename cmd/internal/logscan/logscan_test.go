@@ -16,7 +16,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 var start = time.Date(2026, 5, 4, 8, 0, 0, 0, time.UTC)

@@ -14,7 +14,7 @@ import (
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 // Records are skipped only beyond the head, so these logs are longer than that.

@@ -19,7 +19,7 @@ import (
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/auditlog"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 var firstRequest = time.Date(2020, 5, 4, 8, 0, 0, 0, time.UTC)

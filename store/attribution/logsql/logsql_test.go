@@ -14,9 +14,9 @@ import (
 
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/auditlog"
-	"github.com/mintlog/mintlog/test/reference"
-	"github.com/mintlog/mintlog/test/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/reference"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 func TestGeneratedQueryFiles(t *testing.T) {

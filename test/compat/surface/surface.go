@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 // Files returns the files of all releases that match a pattern such as "accounts.conf".

@@ -1,0 +1,150 @@
+//go:build cluster
+
+// Package node runs a one-node Kubernetes cluster with containerd, kubelet and kube-proxy for a test. The node has its own
+// namespaces and cgroups, has no route out, and changes no global sysctl. It requires root and cgroup v1.
+package node
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+// A Node is a running cluster.
+type Node struct {
+	Root string   // the repository root, where commands run
+	Home string   // $HOME of commands; the path is the same inside and outside the node
+	Env  []string // the environment of commands; tests may append to it
+
+	state string
+	pid   string // of the node's PID 1
+}
+
+// Start boots a node that stops when the test ends. If the test fails, the node's logs are kept.
+func Start(t testing.TB) *Node {
+	t.Helper()
+	root, err := process.Root()
+	require.NoError(t, err)
+	if missing := missingRequirements(root); len(missing) > 0 {
+		t.Fatalf("the cluster tests require:\n  %s", strings.Join(missing, "\n  "))
+	}
+	directory, err := process.NewDirectory("mintlog-node-")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, directory.Remove()) })
+
+	n := &Node{Root: root, Home: filepath.Join(directory.Path, "home"), state: directory.Path}
+	n.Env = []string{
+		"PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH"), "HOME=" + n.Home, "LANG=C.UTF-8", "STATE=" + n.state,
+		"KUBECONFIG=/etc/kubernetes/admin.conf", "CONTAINERD_NAMESPACE=k8s.io", "CONTAINERD_ADDRESS=" + filepath.Join(n.state, "containerd.sock"),
+	}
+	n.boot(t)
+	t.Cleanup(func() { n.describeFailure(t) })
+	n.Import(t, Image{Name: "localhost/pause:1", Entrypoint: []string{"/sleep", "infinity"}, Files: map[string]string{"/sleep": "/bin/sleep"}})
+	return n
+}
+
+func (n *Node) boot(t testing.TB) {
+	t.Helper()
+	require.NoError(t, os.Mkdir(filepath.Join(n.state, "log"), 0o755))
+	log, err := os.Create(filepath.Join(n.state, "log", "init.log"))
+	require.NoError(t, err)
+	defer log.Close()
+
+	c := exec.Command("bash", "test/suites/cluster/node/isolate.sh")
+	c.Dir, c.Env, c.Stdout, c.Stderr = n.Root, n.Env, log, log
+	// The node stops when this pipe closes. In its own session it can still clean up after the test is killed.
+	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	pipe, err := c.StdinPipe()
+	require.NoError(t, err)
+	require.NoError(t, c.Start())
+	exited := make(chan error, 1)
+	go func() { exited <- c.Wait() }()
+	t.Cleanup(func() {
+		_ = pipe.Close() // already closed if the node has exited
+		if err := <-exited; err != nil {
+			t.Errorf("the node did not stop cleanly: %v", err)
+		}
+		n.keepLogs(t)
+	})
+
+	wait.True(t, func() bool { return len(exited) > 0 || n.read("status") != "" }, "the node is not ready")
+	require.Equal(t, "0", n.read("status"), "the node did not start:\n%s", n.read("log/init.log"))
+	pid, err := exec.Command("pgrep", "-P", n.read("unshare.pid")).Output()
+	require.NoError(t, err)
+	n.pid = strings.TrimSpace(string(pid))
+}
+
+// read returns a file of the state directory, or "" if it does not exist yet.
+func (n *Node) read(name string) string {
+	text, _ := os.ReadFile(filepath.Join(n.state, name))
+	return strings.TrimSpace(string(text))
+}
+
+func (n *Node) describeFailure(t testing.TB) {
+	if t.Failed() {
+		out, _ := n.Try("kubectl get pods -A; kubectl get events -A --field-selector type=Warning --sort-by lastTimestamp | tail -15")
+		t.Log("\n" + out)
+	}
+}
+
+func (n *Node) keepLogs(t testing.TB) {
+	if t.Failed() {
+		kept, err := os.MkdirTemp("", "mintlog-cluster-logs-")
+		require.NoError(t, err)
+		require.NoError(t, os.Rename(filepath.Join(n.state, "log"), filepath.Join(kept, "log")))
+		t.Log("server and pod logs are kept in", kept)
+	}
+}
+
+// Volume creates a 10Gi PersistentVolume without a storage class; the node has no provisioner. Like kind's volumes it is a
+// world-writable hostPath, to which kubelet applies no fsGroup.
+func (n *Node) Volume(t testing.TB, name string) {
+	t.Helper()
+	path := "/var/lib/volumes/" + name
+	n.Run(t, "install -d -m 0777 "+path)
+	n.Apply(t, fmt.Sprintf(`
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: %s}
+spec: {capacity: {storage: 10Gi}, accessModes: [ReadWriteOnce], hostPath: {path: %s}}`, name, path))
+}
+
+// RestartAPIServer restarts kube-apiserver with additional flags. Several restarts in a row make the node NotReady.
+func (n *Node) RestartAPIServer(t testing.TB, flags ...string) {
+	t.Helper()
+	n.Run(t, "cat >/etc/kubernetes/apiserver.flags <<'END'\n"+strings.Join(flags, "\n")+"\nEND\nkill -KILL $(</run/kube-apiserver.pid)")
+	n.Eventually(t, "kubectl get --raw /readyz")
+}
+
+func missingRequirements(root string) []string {
+	var missing []string
+	if os.Geteuid() != 0 {
+		missing = append(missing, "root privileges")
+	}
+	if groups, _ := os.ReadFile("/proc/self/cgroup"); !strings.Contains(string(groups), ":cpu:") {
+		missing = append(missing, "cgroup v1, with one hierarchy per controller")
+	}
+	for _, p := range [][2]string{
+		{"containerd", "containerd"}, {"runc", "runc"}, {"/usr/lib/cni/bridge", "containernetworking-plugins"}, {"iptables", "iptables"},
+		{"dnsmasq", "dnsmasq-base"}, {"ip", "iproute2"}, {"nsenter", "util-linux"}, {"pgrep", "procps"}, {"openssl", "openssl"},
+	} {
+		if _, err := exec.LookPath(p[0]); err != nil {
+			missing = append(missing, fmt.Sprintf("%s (Debian package %s)", p[0], p[1]))
+		}
+	}
+	for _, name := range strings.Fields("etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm kubectl helm helm3") {
+		if _, err := os.Stat(filepath.Join(root, "bin", name)); err != nil {
+			missing = append(missing, "bin/"+name+" (make test-cluster)")
+		}
+	}
+	return missing
+}

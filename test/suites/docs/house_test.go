@@ -1,0 +1,104 @@
+package docs
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/suite"
+)
+
+// cluster is where what the documents say is tried. Its kube-apiserver has the audit flags of the quickstart.
+var cluster *sandbox.Sandbox
+
+func TestMain(m *testing.M) {
+	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
+		root, err := process.Root()
+		if err != nil {
+			return nil, err
+		}
+		flags, err := quickstartFlags(root)
+		if err != nil {
+			return nil, err
+		}
+		return sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr, ExtraAPIServerFlags: flags})
+	})()
+	suite.Main(m, 0)
+}
+
+// environment is a person's at a terminal.
+func environment(t *testing.T, person string) []string {
+	t.Helper()
+	tools := t.TempDir()
+	// The sandbox has laid mintlog's roles and policies; an installation finds none.
+	helm := fmt.Sprintf("#!/bin/sh\ncase $1 in install) set -- \"$@\" --take-ownership --force-conflicts;; esac\nexec %s \"$@\"\n", filepath.Join(cluster.Root(), "bin", "helm"))
+	require.NoError(t, os.WriteFile(filepath.Join(tools, "helm"), []byte(helm), 0o700))
+	return []string{
+		"PATH=" + strings.Join([]string{tools, filepath.Join(cluster.Root(), "bin"), os.Getenv("PATH")}, ":"),
+		"HOME=" + t.TempDir(), "LC_ALL=C.UTF-8", "KUBECONFIG=" + cluster.Kubeconfig(person, 0), "MINTLOG_VICTORIALOGS=" + cluster.VictoriaLogsURL(),
+	}
+}
+
+// packChart lays what "make release" has for the pages: the chart. No command here needs the image.
+func packChart(t *testing.T) {
+	t.Helper()
+	folder := filepath.Join(cluster.Root(), "build", "release")
+	require.NoError(t, os.RemoveAll(folder))
+	out, err := tool(t, sandbox.ClusterAdmin, "helm", "package", filepath.Join("deploy", "chart", "mintlog"), "--destination", folder)
+	require.NoError(t, err, out)
+}
+
+// startPod runs what the chart's StatefulSet would, with its arguments and its ServiceAccount, where the sandbox's files
+// and addresses are.
+func startPod(t *testing.T) {
+	t.Helper()
+	set, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace).Get(t.Context(), "mintlog", metav1.GetOptions{})
+	require.NoError(t, err)
+	kubeconfig, err := cluster.ServiceAccountKubeconfig(t.Context(), set.Spec.Template.Spec.ServiceAccountName, 0)
+	require.NoError(t, err)
+	var arguments []string
+	for _, argument := range set.Spec.Template.Spec.Containers[0].Args {
+		if !strings.HasPrefix(argument, "--audit-log=") && !strings.Contains(argument, "=/etc/mintlog/") { // which adds up, and what is not mounted here
+			arguments = append(arguments, argument)
+		}
+	}
+	certificate, key := cluster.MintCertificate()
+	showCertificate(t, certificate, key)
+	host, port, err := net.SplitHostPort(cluster.MintAddress())
+	require.NoError(t, err)
+	arguments = append(arguments, "--kubeconfig="+kubeconfig, "--bind-address="+host, "--secure-port="+port, "--tls-cert-file="+certificate,
+		"--tls-private-key-file="+key, "--state="+cluster.StateDirectory(), "--victorialogs="+cluster.VictoriaLogsURL(),
+		"--metrics-address="+cluster.MetricsAddress(), "--audit-log="+cluster.AuditLog(0))
+	_, err = cluster.Run(t.Context(), "mintlog", cluster.Binary(), arguments...)
+	require.NoError(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	require.NoError(t, cluster.LayAPI(ctx))
+	set.Status.Replicas, set.Status.ReadyReplicas = 1, 1 // the sandbox runs no StatefulSet controller
+	_, err = cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace).UpdateStatus(ctx, set, metav1.UpdateOptions{})
+	require.NoError(t, err)
+}
+
+// showCertificate puts what the sandbox's API is served with where the chart has its own: there the doctor looks at it.
+func showCertificate(t *testing.T, certificate, key string) {
+	t.Helper()
+	secrets := cluster.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(sandbox.Namespace)
+	secret, err := secrets.Get(t.Context(), "mintlog-mint-tls", metav1.GetOptions{})
+	require.NoError(t, err)
+	for name, path := range map[string]string{"tls.crt": certificate, "tls.key": key} {
+		secret.Data[name], err = os.ReadFile(path)
+		require.NoError(t, err)
+	}
+	_, err = secrets.Update(t.Context(), secret, metav1.UpdateOptions{})
+	require.NoError(t, err)
+}

@@ -1,0 +1,25 @@
+package engines
+
+import (
+	"context"
+	"io"
+
+	"github.com/mintlog/mintlog/test/framework/postgres"
+)
+
+// PostgreSQL is a running PostgreSQL.
+type PostgreSQL struct{ *postgres.Postgres }
+
+// StartPostgreSQL starts it. Progress goes to progress, a line each; nil: nowhere.
+func StartPostgreSQL(ctx context.Context, progress io.Writer) (*PostgreSQL, error) {
+	started, err := postgres.Start(ctx, "", progress)
+	if err != nil {
+		return nil, err
+	}
+	return &PostgreSQL{started}, nil
+}
+
+// Apply sets the password of a role as CloudNativePG does, with ALTER ROLE.
+func (p *PostgreSQL) Apply(ctx context.Context, username, stored string) error {
+	return p.SetPassword(ctx, username, stored)
+}
