@@ -142,7 +142,7 @@ func indent(line string) string {
 
 // CloudWatch is the message that a CloudWatch Logs subscription delivers for an EKS audit stream.
 func CloudWatch(lines []string) string {
-	return `{"messageType":"DATA_MESSAGE","logGroup":"/aws/eks/test/suites/cluster","logStream":"kube-apiserver-audit-77","logEvents":[` +
+	return `{"messageType":"DATA_MESSAGE","logGroup":"/aws/eks/test/cluster","logStream":"kube-apiserver-audit-77","logEvents":[` +
 		join(lines, ",", quoted(`{"id":"1","timestamp":1777881600000,"message":%s}`)) + "]}"
 }
 

@@ -1,4 +1,4 @@
-// Package rotation holds the test that ingest loses nothing while a real kube-apiserver writes and rotates its audit
+// Package logrotation holds the test that ingest loses nothing while a real kube-apiserver writes and rotates its audit
 // log and ingest is killed.
 package logrotation
 
