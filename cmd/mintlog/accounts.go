@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/mint/informers"
@@ -21,15 +23,15 @@ type accountsFlags struct {
 	workers      int
 }
 
-func (f *accountsFlags) bind(flags *pflag.FlagSet) {
+func (f *accountsFlags) Bind(flags *pflag.FlagSet) {
 	f.projector, f.removalDelay = "projector", controller.DefaultRemovalDelay
-	flags.Var(text{&f.projector, isServiceAccount}, "projector-service-account", "ServiceAccount that is granted each account Secret by name")
-	flags.Var(span{&f.removalDelay, time.Second}, "accounts-removal-delay", "how long an account must have been undeclared before its Secret and password are deleted")
+	flags.Var(cli.Text{Value: &f.projector, Check: connect.IsServiceAccount}, "projector-service-account", "ServiceAccount that is granted each account Secret by name")
+	flags.Var(cli.Duration{Value: &f.removalDelay, Least: time.Second}, "accounts-removal-delay", "how long an account must have been undeclared before its Secret and password are deleted")
 	f.bindDeprecated(flags)
 }
 
 func accountsCommand() *cobra.Command {
-	kubernetes, house, limits, accounts := &clusterFlags{}, &houseFlags{}, &limitFlags{}, &accountsFlags{}
+	kubernetes, house, limits, accounts := &connect.ClusterFlags{}, &houseFlags{}, &limitFlags{}, &accountsFlags{}
 	return running(&cobra.Command{
 		Use:   "accounts",
 		Short: "Run the controller that creates and deletes account Secrets",
@@ -46,26 +48,26 @@ another replica replaces it within 15 seconds.`,
 }
 
 // parts are the caches of the accounts role and the role, which may be one of several replicas.
-func (f *accountsFlags) parts(p runtime, house *houseFlags, limits *limitFlags, kubernetes *clusterFlags, replicas bool) ([]part, error) {
-	if err := f.validate(); err != nil {
+func (f *accountsFlags) parts(p runtime, house *houseFlags, limits *limitFlags, kubernetes *connect.ClusterFlags, replicas bool) ([]part, error) {
+	if err := f.Validate(); err != nil {
 		return nil, err
 	}
 	log := p.log.With("part", "accounts")
-	c, err := kubernetes.connect("accounts")
+	c, err := kubernetes.Connect("accounts")
 	if err != nil {
 		return nil, err
 	}
-	caches, err := informers.New(informers.Options{Config: c.config, Log: log, Enrolment: enrolment.AccountsRole, Grants: true}) // HelmReleases are written through it
+	caches, err := informers.New(informers.Options{Config: c.Config, Log: log, Enrolment: enrolment.AccountsRole, Grants: true}) // HelmReleases are written through it
 	if err != nil {
 		return nil, err
 	}
 	role := controller.New(controller.Options{
-		Cluster: caches, Client: c.client, Webhooks: askWebhooks(p, "accounts"), Namespace: house.namespace, Projector: f.projector,
+		Cluster: caches, Client: c.Client, Webhooks: askWebhooks(p, "accounts"), Namespace: house.namespace, Projector: f.projector,
 		Workers: f.workers, Limits: limits.Limits, RemovalDelay: f.removalDelay, Random: rand.Reader, Log: log, Registerer: p.registry,
 	})
 	run := part(role.Run)
 	if p.leader.enabled(replicas) {
-		if run, err = elected(p, house.namespace, c.config, run); err != nil {
+		if run, err = elected(p, house.namespace, c.Config, run); err != nil {
 			return nil, err
 		}
 	}

@@ -13,14 +13,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 )
 
 var archiveDisabledMetric = prometheus.GaugeOpts{Name: "mintlog_archive_disabled", Help: "1 if mintlog all runs without VictoriaLogs; otherwise absent."}
 
 // allFlags are those of every part.
 type allFlags struct {
-	kubernetes clusterFlags
-	identities map[string]*clusterFlags // of the parts that have one of their own
+	kubernetes connect.ClusterFlags
+	identities map[string]*connect.ClusterFlags // of the parts that have one of their own
 	where      streamFlags
 	house      houseFlags
 	limits     limitFlags
@@ -30,13 +33,13 @@ type allFlags struct {
 	receive    webhookFlags
 	received   bool // audit events are sent to this process
 	project    projectFlags
-	archive    archiveFlags
+	archive    connect.ArchiveFlags
 	keyFile    string
 	flags      *pflag.FlagSet
 }
 
 func allCommand() *cobra.Command {
-	f := &allFlags{receive: webhookFlags{prefix: "webhook-"}, identities: map[string]*clusterFlags{}}
+	f := &allFlags{receive: webhookFlags{prefix: "webhook-"}, identities: map[string]*connect.ClusterFlags{}}
 	return running(&cobra.Command{
 		Use:   "all",
 		Short: "Run all components in one process, with an embedded stream",
@@ -56,32 +59,32 @@ Each component can use its own kubeconfig. List all of their usernames in
 	}, f.parts, f)
 }
 
-func (f *allFlags) bind(flags *pflag.FlagSet) {
+func (f *allFlags) Bind(flags *pflag.FlagSet) {
 	f.flags = flags
 	for _, g := range []flagGroup{&f.kubernetes, &f.where, &f.house, &f.limits, &f.mint, &f.accounts, &f.ingest, &f.receive, &f.project, &f.archive} {
-		g.bind(flags)
+		g.Bind(flags)
 	}
 	f.where.bindState(flags)
-	f.archive.bindInsert(flags)
+	f.archive.BindInsert(flags)
 	flags.StringVar(&f.keyFile, "key-file", "", "file with the private key that signs archived rows; default: archive.key in --state")
 	for _, part := range []string{"mint", "accounts", "projector"} {
-		f.identities[part] = &clusterFlags{}
-		flags.Var(text{&f.identities[part].kubeconfig, isFile}, part+"-kubeconfig", "kubeconfig of the "+part+" component; default: --kubeconfig")
+		f.identities[part] = &connect.ClusterFlags{}
+		flags.Var(cli.Text{Value: &f.identities[part].Kubeconfig, Check: cli.IsFile}, part+"-kubeconfig", "kubeconfig of the "+part+" component; default: --kubeconfig")
 	}
 }
 
-func (f *allFlags) validate() error {
+func (f *allFlags) Validate() error {
 	f.flags.Visit(func(flag *pflag.Flag) { f.received = f.received || strings.HasPrefix(flag.Name, f.receive.prefix) })
 	if !f.flags.Changed("webhook-set-aside") {
 		f.receive.setAside = filepath.Join(f.where.state, "set-aside")
 	}
-	err := errors.Join(f.where.validate(), f.mint.validate(), f.project.validate(), f.archive.validate())
+	err := errors.Join(f.where.Validate(), f.mint.Validate(), f.project.Validate(), f.archive.Validate())
 	if f.received {
-		err = errors.Join(err, f.receive.validate())
+		err = errors.Join(err, f.receive.Validate())
 	}
 	switch followed := len(f.ingest.auditLogs) > 0; {
 	case followed:
-		err = errors.Join(err, f.ingest.validate())
+		err = errors.Join(err, f.ingest.Validate())
 	case !f.received:
 		err = errors.Join(err, errors.New("--audit-log or --webhook-client-ca-file is required: changes are attributed from the audit log"))
 	case f.mint.attribution != eventual:
@@ -91,8 +94,8 @@ func (f *allFlags) validate() error {
 }
 
 // as is the identity of a part.
-func (f *allFlags) as(part string) *clusterFlags {
-	if own := f.identities[part]; own.kubeconfig != "" {
+func (f *allFlags) as(part string) *connect.ClusterFlags {
+	if own := f.identities[part]; own.Kubeconfig != "" {
 		return own
 	}
 	return &f.kubernetes
@@ -116,12 +119,12 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 		add(f.receive.parts(p, s))
 	}
 	add(f.project.parts(p, s, &f.house, f.as("projector")))
-	if f.archive.url == "" {
+	if f.archive.URL == "" {
 		p.log.Info("archiving is disabled: --victorialogs is not set")
 		promauto.With(p.registry).NewGauge(archiveDisabledMetric).Set(1)
 		add(unarchived(s), nil)
 	} else {
-		add(f.archive.parts(p, s, cmp.Or(f.keyFile, filepath.Join(f.where.state, "archive.key")), f.mint.deadline))
+		add(archiveParts(p, &f.archive, s, cmp.Or(f.keyFile, filepath.Join(f.where.state, "archive.key")), f.mint.deadline))
 	}
 	return all, err
 }

@@ -1,20 +1,17 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"net/url"
-	"os"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -22,74 +19,8 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
-// archiveFlags say where VictoriaLogs is, and what of it is this cluster's.
-type archiveFlags struct {
-	url, cluster, tenant string
-	access               archive.Access
-	flags                *pflag.FlagSet
-}
-
-func (f *archiveFlags) bind(flags *pflag.FlagSet) {
-	f.flags = flags
-	bindWithEnvironment(flags, &f.url, "victorialogs", "URL of VictoriaLogs")
-	bindWithEnvironment(flags, &f.tenant, "victorialogs-tenant", "VictoriaLogs tenant, as ACCOUNT or ACCOUNT:PROJECT")
-	bindWithEnvironment(flags, &f.access.BearerTokenFile, "victorialogs-bearer-token-file", "file with a bearer token for VictoriaLogs")
-	bindWithEnvironment(flags, &f.access.Username, "victorialogs-username", "basic auth username for VictoriaLogs")
-	bindWithEnvironment(flags, &f.access.PasswordFile, "victorialogs-password-file", "file with the basic auth password for VictoriaLogs")
-	flags.StringVar(&f.cluster, "cluster", archive.DefaultCluster, "name of this cluster in the cluster field of VictoriaLogs rows")
-}
-
-// bindInsert adds the flag of commands that write to VictoriaLogs.
-func (f *archiveFlags) bindInsert(flags *pflag.FlagSet) {
-	bindWithEnvironment(flags, &f.access.InsertURL, "victorialogs-insert-url", "URL of vlinsert, if --victorialogs serves only queries")
-}
-
-func bindWithEnvironment(flags *pflag.FlagSet, value *string, name, usage string) {
-	variable := "MINTLOG_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
-	flags.StringVar(value, name, os.Getenv(variable), usage+"; default: $"+variable)
-	flags.Lookup(name).DefValue = "" // help would show it, and a URL may contain a password
-}
-
-func isEmptyOrHTTP(address string) bool {
-	u, err := url.Parse(address)
-	return address == "" || err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
-}
-
-// validate quotes no value: the URL may contain a password, and a token may have been given in place of its file.
-func (f *archiveFlags) validate() error {
-	_, tenantErr := archive.ParseTenant(f.tenant)
-	return errors.Join(
-		unless(isEmptyOrHTTP(f.url), "--victorialogs: must be a URL such as http://victoria-logs:9428"),
-		unless(isEmptyOrHTTP(f.access.InsertURL), "--victorialogs-insert-url: must be a URL such as http://vlinsert:9481"),
-		unless(f.access.InsertURL == "" || f.url != "", "--victorialogs-insert-url requires --victorialogs, because the archiver reads its rows back"),
-		unless(f.cluster != "" && len(f.cluster) <= 253, "--cluster: must be 1 to 253 characters long"),
-		unless(tenantErr == nil, fmt.Sprint("--victorialogs-tenant: ", tenantErr)),
-		unless(isFile(f.access.BearerTokenFile) == nil, "--victorialogs-bearer-token-file: must be a readable file"),
-		unless(isFile(f.access.PasswordFile) == nil, "--victorialogs-password-file: must be a readable file"),
-		unless((f.access.Username == "") == (f.access.PasswordFile == ""), "--victorialogs-username and --victorialogs-password-file must be used together"),
-		unless(f.access.BearerTokenFile == "" || f.access.Username == "", "--victorialogs-bearer-token-file cannot be combined with --victorialogs-username"),
-	)
-}
-
-func (f *archiveFlags) open() (*archive.Archive, error) {
-	if f.url == "" {
-		return nil, errors.New("--victorialogs is required")
-	}
-	f.access.Tenant, _ = archive.ParseTenant(f.tenant) // validate reports the error
-	return archive.New(f.url, f.cluster, nil).WithAccess(f.access), f.validate()
-}
-
-// openOf is the archive of an installation, whose chart sets the cluster name and the tenant.
-func (f *archiveFlags) openOf(i *installation) (*archive.Archive, error) {
-	if name := i.told["--cluster"]; name != "" && !f.flags.Changed("cluster") {
-		f.cluster = name
-	}
-	f.tenant = cmp.Or(f.tenant, i.told["--victorialogs-tenant"])
-	return f.open()
-}
-
 func archiveCommand() *cobra.Command {
-	where, archive, keyFile, deadline := &natsFlags{}, &archiveFlags{}, "", attribution.DefaultDeadline
+	where, archive, keyFile, deadline := &natsFlags{}, &connect.ArchiveFlags{}, "", attribution.DefaultDeadline
 	c := running(&cobra.Command{
 		Use:   "archive",
 		Short: "Sign events from the stream and store them in VictoriaLogs",
@@ -103,20 +34,20 @@ It requires --nats and --victorialogs.`,
 		if err != nil {
 			return nil, err
 		}
-		return archive.parts(p, s, keyFile, deadline)
+		return archiveParts(p, archive, s, keyFile, deadline)
 	}, where, archive)
-	archive.bindInsert(c.Flags())
+	archive.BindInsert(c.Flags())
 	c.Flags().StringVar(&keyFile, "key-file", "", "file with the private signing key, created if missing; default: a new key at each start")
 	own := c.Flags().StringSlice("own-user", nil, "usernames of mintlog's components, so that archived rows say which writes are mintlog's; required for change rows")
-	c.Flags().Var(span{&deadline, time.Second}, "attribution-deadline", "how long to wait for audit events before writing the change row of an inconclusive request")
+	c.Flags().Var(cli.Duration{Value: &deadline, Least: time.Second}, "attribution-deadline", "how long to wait for audit events before writing the change row of an inconclusive request")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		return unless(len(*own) > 0 || !c.Flags().Changed("own-user"), "--own-user: must not be empty")
+		return cli.Unless(len(*own) > 0 || !c.Flags().Changed("own-user"), "--own-user: must not be empty")
 	}
 	return c
 }
 
-func (f *archiveFlags) parts(p runtime, s *stream.Stream, keyFile string, deadline time.Duration) ([]part, error) {
-	archived, err := f.open()
+func archiveParts(p runtime, f *connect.ArchiveFlags, s *stream.Stream, keyFile string, deadline time.Duration) ([]part, error) {
+	archived, err := f.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +55,7 @@ func (f *archiveFlags) parts(p runtime, s *stream.Stream, keyFile string, deadli
 	if err != nil {
 		return nil, fmt.Errorf("--key-file: %w", err)
 	}
-	own, _ := f.flags.GetStringSlice("own-user") // "all" shares this flag with the projector
+	own, _ := f.Flags.GetStringSlice("own-user") // "all" shares this flag with the projector
 	if len(own) == 0 {
 		p.log.Warn("change rows are disabled: --own-user is not set")
 	}

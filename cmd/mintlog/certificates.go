@@ -9,10 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/certificate"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 )
 
 func certificatesCommand() *cobra.Command {
-	var kubernetes clusterFlags
+	var kubernetes connect.ClusterFlags
 	var serving []string
 	options := certificate.Options{Now: time.Now}
 	c := &cobra.Command{
@@ -27,11 +29,11 @@ exist, but may be empty.`,
 			if options.Serving, err = parseServing(serving); err != nil {
 				return err
 			}
-			cluster, err := kubernetes.connect("certificates")
+			cluster, err := kubernetes.Connect("certificates")
 			if err != nil {
 				return err
 			}
-			options.Client, options.Objects = cluster.client, cluster.objects
+			options.Client, options.Objects = cluster.Client, cluster.Objects
 			renewed, err := certificate.Renew(c.Context(), options)
 			for _, object := range renewed {
 				fmt.Fprintln(c.OutOrStdout(), object, "renewed")
@@ -40,12 +42,12 @@ exist, but may be empty.`,
 		},
 	}
 	flags := c.Flags()
-	kubernetes.bind(flags)
+	kubernetes.Bind(flags)
 	flags.StringVar(&options.Namespace, "namespace", "mintlog", "namespace of the Secrets")
 	flags.StringVar(&options.Authority, "authority", "mintlog-ca", "Secret that holds the CA")
 	flags.StringArrayVar(&serving, "serving", nil, "a serving certificate's Secret and DNS names, as SECRET=NAME,NAME; repeatable")
 	flags.StringVar(&options.APIService, "api-service", "v1alpha1.credentials.cozystack.io", "APIService whose caBundle is updated")
-	return noArguments(c)
+	return cli.NoArguments(c)
 }
 
 func parseServing(values []string) ([]certificate.Serving, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
@@ -39,15 +40,15 @@ func TestOIDCKubeconfigSendsItsToken(t *testing.T) {
 }
 
 func TestDeprecatedIdentityFlagsReplaceDiscovery(t *testing.T) {
-	f, flags := &clusterFlags{}, pflag.NewFlagSet("", pflag.ContinueOnError)
-	f.bindDeprecatedIdentities(flags)
-	f.kubeconfig, _, _ = oidcKubeconfig(t)
-	c, err := f.connect("test")
+	f, flags := &connect.ClusterFlags{}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.BindDeprecatedIdentities(flags)
+	f.Kubeconfig, _, _ = oidcKubeconfig(t)
+	c, err := f.Connect("test")
 	require.NoError(t, err)
-	_, err = f.findIdentities(t.Context(), c)
+	_, err = f.FindIdentities(t.Context(), c)
 	require.Error(t, err)
 	require.NoError(t, flags.Parse([]string{"--namespace=platform", "--mint-service-account=api"}))
-	found, err := f.findIdentities(t.Context(), c)
+	found, err := f.FindIdentities(t.Context(), c)
 	require.NoError(t, err)
 	assert.Equal(t, enrolment.Identities{Namespace: "platform", Mint: "api", Accounts: "accounts", Projector: "projector"}, found)
 }

@@ -15,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/internal/definitioncheck"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/informers"
@@ -33,7 +35,7 @@ func definitionsCommand() *cobra.Command {
 // checkFlags say which definitions are checked, and for which application.
 type checkFlags struct {
 	cluster, strict, askWebhooks       bool
-	kubernetes                         clusterFlags
+	kubernetes                         connect.ClusterFlags
 	limits                             limitFlags
 	values, release, namespace, output string
 }
@@ -61,14 +63,14 @@ openAPISchema lacks is a warning, unless you pass --strict.`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	f.kubernetes.bindPerson(flags)
-	f.limits.bind(flags)
+	f.kubernetes.BindPerson(flags)
+	f.limits.Bind(flags)
 	f.bindDeprecated(flags)
 	flags.BoolVar(&f.cluster, "cluster", false, "check the definitions and applications of a cluster")
 	flags.BoolVar(&f.strict, "strict", false, "treat warnings as problems")
 	flags.StringVar(&f.values, "values", "", `file with an application's spec.values, YAML or JSON; "-" for standard input`)
 	flags.StringVar(&f.release, "release", "", "name of the application's HelmRelease; default: the definition's prefix and \"example\"")
-	flags.VarP(text{&f.output, oneOf("table", "json")}, "output", "o", "output format: table or json")
+	flags.VarP(cli.Text{Value: &f.output, Check: cli.OneOf("table", "json")}, "output", "o", "output format: table or json")
 	return c
 }
 
@@ -115,21 +117,21 @@ func (f *checkFlags) run(c *cobra.Command, paths []string) (err error) {
 }
 
 func (f *checkFlags) readCluster(ctx context.Context, check *definitioncheck.Check, stderr io.Writer) error {
-	c, err := f.kubernetes.connect("definitions")
+	c, err := f.kubernetes.Connect("definitions")
 	if err != nil {
 		return err
 	}
-	definitions, err := c.list(ctx, informers.DefinitionResource, "")
+	definitions, err := c.List(ctx, informers.DefinitionResource, "")
 	if err != nil {
 		return err
 	}
-	releases, err := c.list(ctx, informers.ReleaseResource, accountsecret.KindLabel)
+	releases, err := c.List(ctx, informers.ReleaseResource, accountsecret.KindLabel)
 	if err != nil && !apierrors.IsNotFound(err) {
 		return err
 	}
-	sets, errSets := c.list(ctx, informers.AccountSetResource, "")
+	sets, errSets := c.List(ctx, informers.AccountSetResource, "")
 	check.Secrets = map[string][]*corev1.Secret{}
-	errSecrets := c.accountSecrets(ctx, func(s *corev1.Secret) {
+	errSecrets := c.AccountSecrets(ctx, func(s *corev1.Secret) {
 		kept := accountsecret.New(accountsecret.Application{}, s.Name, accountsecret.Username(s), nil)
 		check.Secrets[s.Namespace] = append(check.Secrets[s.Namespace], kept)
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/format"
 )
 
@@ -54,9 +55,9 @@ it, validate it with "mintlog definitions check", and apply it.`,
 		RunE: func(c *cobra.Command, arguments []string) error {
 			kind := arguments[0]
 			err := errors.Join(
-				unless(isKind.MatchString(kind), "KIND must be a word like MailRelay: a capital letter first, then letters and digits"),
-				unless(isValue.MatchString(users), "--users must be the name of a value, of letters and digits"),
-				unless(slices.Contains(format.Names(), as), "--format must say how the engine stores a password: "+strings.Join(format.Names(), ", ")),
+				cli.Unless(isKind.MatchString(kind), "KIND must be a word like MailRelay: a capital letter first, then letters and digits"),
+				cli.Unless(isValue.MatchString(users), "--users must be the name of a value, of letters and digits"),
+				cli.Unless(slices.Contains(format.Names(), as), "--format must say how the engine stores a password: "+strings.Join(format.Names(), ", ")),
 			)
 			if err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/mint/server"
 )
@@ -13,18 +14,18 @@ import (
 
 func (f *accountsFlags) bindDeprecated(flags *pflag.FlagSet) {
 	flags.IntVar(&f.workers, "accounts-workers", controller.DefaultWorkers, "number of applications reconciled concurrently")
-	deprecateFlags(flags, "the default rarely needs changing", "accounts-workers")
+	cli.DeprecateFlags(flags, "the default rarely needs changing", "accounts-workers")
 }
 
-func (f *accountsFlags) validate() error {
-	return unless(f.workers >= 1, "--accounts-workers must be at least 1")
+func (f *accountsFlags) Validate() error {
+	return cli.Unless(f.workers >= 1, "--accounts-workers must be at least 1")
 }
 
 func (f *mintFlags) bindDeprecated(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.lastChangeMetric, "last-change-metric", true, "export one series per account with the time of its last change")
-	deprecateFlags(flags, "drop the series with metric relabeling instead", "last-change-metric")
+	cli.DeprecateFlags(flags, "drop the series with metric relabeling instead", "last-change-metric")
 	flags.IntVar(&f.verbosity, "kubernetes-verbosity", -1, "verbosity of the Kubernetes libraries")
-	deprecateFlags(flags, "use --log-level instead", "kubernetes-verbosity")
+	cli.DeprecateFlags(flags, "use --log-level instead", "kubernetes-verbosity")
 }
 
 func (f *mintFlags) validateDeprecated() error {
@@ -44,7 +45,7 @@ func (f *mintFlags) applyVerbosity() error {
 
 func (f *checkFlags) bindDeprecated(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.askWebhooks, "ask-webhooks", false, "call the webhooks of sources and formats")
-	deprecateFlags(flags, "test webhooks with kubectl credentials mint --dry-run=server instead", "ask-webhooks")
+	cli.DeprecateFlags(flags, "test webhooks with kubectl credentials mint --dry-run=server instead", "ask-webhooks")
 	flags.StringVar(&f.namespace, "namespace", "tenant-example", "namespace of the application, as sent to webhooks")
-	deprecateFlags(flags, "it matters only with --ask-webhooks", "namespace")
+	cli.DeprecateFlags(flags, "it matters only with --ask-webhooks", "namespace")
 }

@@ -39,14 +39,14 @@ func TestDefinitionsCheckCallsWebhooksOnRequestAndPrintsJSON(t *testing.T) {
 func TestMintFlagsAreValidatedAndApplied(t *testing.T) {
 	parse := func(argument string) *mintFlags {
 		f, flags := &mintFlags{certFile: "crt", keyFile: "key"}, pflag.NewFlagSet("mint", pflag.ContinueOnError)
-		f.bind(flags)
+		f.Bind(flags)
 		require.NoError(t, flags.Parse([]string{argument}))
 		return f
 	}
-	assert.NoError(t, parse("--attribution-deadline=20m").validate())
-	assert.ErrorContains(t, parse("--attribution-deadline=1000h").validate(), "must not exceed --retention")
-	assert.ErrorContains(t, parse("--front-proxy-names=a,").validate(), "empty name")
-	assert.ErrorContains(t, parse("--kubernetes-verbosity=8").validate(), "log passwords")
+	assert.NoError(t, parse("--attribution-deadline=20m").Validate())
+	assert.ErrorContains(t, parse("--attribution-deadline=1000h").Validate(), "must not exceed --retention")
+	assert.ErrorContains(t, parse("--front-proxy-names=a,").Validate(), "empty name")
+	assert.ErrorContains(t, parse("--kubernetes-verbosity=8").Validate(), "log passwords")
 
 	t.Cleanup(func() { require.NoError(t, server.SetKubernetesVerbosity(0)) })
 	require.NoError(t, parse("--kubernetes-verbosity=3").applyVerbosity())

@@ -6,7 +6,7 @@ import "github.com/spf13/cobra"
 func bindDeprecatedComponentFlags(c *cobra.Command, leader *leaderFlags, groups []flagGroup) {
 	switch c.Name() {
 	case "accounts", "all":
-		leader.bind(c.Flags(), c.Name() == "accounts")
+		leader.Bind(c.Flags(), c.Name() == "accounts")
 	case "ingest", "webhook", "project", "archive":
 		for _, group := range groups {
 			if nats, ok := group.(*natsFlags); ok {

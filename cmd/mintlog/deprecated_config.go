@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // configurationFlag names the file that a part's flags can be given in.
@@ -24,7 +26,7 @@ const maxConfiguration = 1 << 20
 // bindConfigFile adds --config, a YAML mapping from flag names to values. The command line takes precedence.
 func bindConfigFile(c *cobra.Command) {
 	c.Flags().String(configurationFlag, "", "YAML file with flag values; the command line takes precedence")
-	deprecateFlags(c.Flags(), "pass the values as flags", configurationFlag)
+	cli.DeprecateFlags(c.Flags(), "pass the values as flags", configurationFlag)
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, arguments []string) error {
 		path, err := c.Flags().GetString(configurationFlag)

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -20,11 +21,11 @@ type streamGapsFlags struct {
 	level  slog.Level
 }
 
-func (f *streamGapsFlags) bind(flags *pflag.FlagSet) {
-	f.stream.natsFlags.bind(flags)
+func (f *streamGapsFlags) Bind(flags *pflag.FlagSet) {
+	f.stream.natsFlags.Bind(flags)
 	flags.StringVar(&f.stream.state, "state", defaultState, "state directory of a stopped mintlog all")
 	flags.TextVar(&f.level, "log-level", slog.LevelWarn, "debug, info, warn or error")
-	deprecateFlags(flags, "without it, gaps reads the mintlog-seals ConfigMap",
+	cli.DeprecateFlags(flags, "without it, gaps reads the mintlog-seals ConfigMap",
 		"nats", "nats-credentials", "nats-nkey-file", "nats-domain", "state", "log-level")
 }
 
@@ -39,7 +40,7 @@ func (f *streamGapsFlags) isDefault(flags *pflag.FlagSet) bool {
 }
 
 func (f *streamGapsFlags) read(ctx context.Context) (list []gap.Gap, err error) {
-	if err := f.stream.validate(); err != nil {
+	if err := f.stream.Validate(); err != nil {
 		return nil, err
 	}
 	if f.stream.url == "" && !f.stream.embeddedExists() {

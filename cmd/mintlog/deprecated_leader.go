@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // leaderFlags configure the accounts controller's leader election.
@@ -15,12 +17,12 @@ type leaderFlags struct {
 
 var defaultLeaderFlags = leaderFlags{duration: leaseDuration, deadline: renewDeadline, retry: retryPeriod}
 
-func (f *leaderFlags) bind(flags *pflag.FlagSet, elect bool) {
+func (f *leaderFlags) Bind(flags *pflag.FlagSet, elect bool) {
 	f.elect = flags.Bool("leader-elect", elect, "run the accounts controller only while holding the "+accountsLease+" Lease")
 	flags.DurationVar(&f.duration, "leader-lease-duration", f.duration, "how long other replicas wait after the last renewal of the Lease")
 	flags.DurationVar(&f.deadline, "leader-renew-deadline", f.deadline, "how long the leader tries to renew the Lease before it stops")
 	flags.DurationVar(&f.retry, "leader-retry-period", f.retry, "interval between attempts to acquire or renew the Lease")
-	deprecateFlags(flags, "mintlog accounts elects a leader without configuration",
+	cli.DeprecateFlags(flags, "mintlog accounts elects a leader without configuration",
 		"leader-elect", "leader-lease-duration", "leader-renew-deadline", "leader-retry-period")
 }
 
@@ -31,7 +33,7 @@ func (f leaderFlags) enabled(byDefault bool) bool {
 	return *f.elect
 }
 
-func (f leaderFlags) validate() error {
+func (f leaderFlags) Validate() error {
 	switch {
 	case f.retry <= 0:
 		return fmt.Errorf("--leader-retry-period %s: must be greater than 0", f.retry)

@@ -12,7 +12,7 @@ type deprecatedReplayFlags struct {
 	logLevel  slog.Level
 }
 
-func (f *deprecatedReplayFlags) bind(flags *pflag.FlagSet) {
+func (f *deprecatedReplayFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.namespace, "of-namespace", "", "replay only this namespace, and close no gaps")
 	flags.TextVar(&f.logLevel, "log-level", slog.LevelWarn, "debug, info, warn or error")
 	_ = flags.MarkDeprecated("of-namespace", "replaying all namespaces is safe")

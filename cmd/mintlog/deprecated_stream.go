@@ -4,15 +4,9 @@ import (
 	"slices"
 
 	"github.com/spf13/pflag"
-)
 
-// deprecateFlags hides flags and makes their use print advice on standard error.
-func deprecateFlags(flags *pflag.FlagSet, advice string, names ...string) {
-	for _, name := range names {
-		flag := flags.Lookup(name)
-		flag.Deprecated, flag.Hidden = advice, true
-	}
-}
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+)
 
 var streamSizeFlags = []string{"nats-replicas", "stream-max-bytes", "evidence-max-bytes"}
 
@@ -22,10 +16,10 @@ type deprecatedStreamFlags struct {
 	existing bool
 }
 
-func (f *deprecatedStreamFlags) bind(flags *pflag.FlagSet) {
+func (f *deprecatedStreamFlags) Bind(flags *pflag.FlagSet) {
 	f.flags = flags
 	flags.BoolVar(&f.existing, "nats-existing", false, "never create or change the streams on --nats")
-	deprecateFlags(flags, "run mintlog streams, which manages the streams for all components", "nats-existing")
+	cli.DeprecateFlags(flags, "run mintlog streams, which manages the streams for all components", "nats-existing")
 }
 
 // mayCreate reports whether the command may create streams that no other process manages.
@@ -38,7 +32,7 @@ func (f *deprecatedStreamFlags) mustCreate() bool {
 
 // bindDeprecatedSizes lets a component other than "mintlog streams" create the streams.
 func (f *natsFlags) bindDeprecatedSizes(flags *pflag.FlagSet) {
-	f.deprecated.bind(flags)
+	f.deprecated.Bind(flags)
 	f.bindSizes(flags)
-	deprecateFlags(flags, "set it on mintlog streams", streamSizeFlags...)
+	cli.DeprecateFlags(flags, "set it on mintlog streams", streamSizeFlags...)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/webhook"
 )
 
@@ -15,7 +16,7 @@ type deprecatedWebhookFlags struct {
 	retryAfter    time.Duration
 }
 
-func (f *deprecatedWebhookFlags) bind(flags *pflag.FlagSet, prefix string) {
+func (f *deprecatedWebhookFlags) Bind(flags *pflag.FlagSet, prefix string) {
 	flags.Int64Var(&f.setAsideBytes, prefix+"set-aside-max-bytes", webhook.DefaultSetAsideBytes, "size of the set-aside directory at which the oldest files are deleted")
 	flags.DurationVar(&f.retryAfter, prefix+"retry-after", webhook.DefaultRetryAfter, "how long senders are told to wait while the stream is down")
 	for _, name := range []string{"set-aside-max-bytes", "retry-after"} {
@@ -23,9 +24,9 @@ func (f *deprecatedWebhookFlags) bind(flags *pflag.FlagSet, prefix string) {
 	}
 }
 
-func (f *deprecatedWebhookFlags) validate(prefix string) error {
+func (f *deprecatedWebhookFlags) Validate(prefix string) error {
 	return errors.Join(
-		unless(f.setAsideBytes > 0, "--"+prefix+"set-aside-max-bytes must be greater than 0"),
-		unless(f.retryAfter >= time.Second, "--"+prefix+"retry-after must be at least 1s"),
+		cli.Unless(f.setAsideBytes > 0, "--"+prefix+"set-aside-max-bytes must be greater than 0"),
+		cli.Unless(f.retryAfter >= time.Second, "--"+prefix+"retry-after must be at least 1s"),
 	)
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/mint/doctor"
@@ -26,8 +28,8 @@ var errSick = errors.New("one or more checks failed: see the suggested fixes abo
 
 // doctorFlags say what is looked at, and with whose rights.
 type doctorFlags struct {
-	kubernetes clusterFlags
-	archive    archiveFlags
+	kubernetes connect.ClusterFlags
+	archive    connect.ArchiveFlags
 	stream     natsFlags
 	credential string
 	apiServers []string
@@ -56,26 +58,26 @@ external stream, it identifies the component at which audit events stop.`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	flags := c.Flags()
-	f.kubernetes.bindPerson(flags)
-	f.archive.bind(flags)
-	f.archive.bindInsert(flags)
-	f.stream.bind(flags)
-	bindOutput(flags, &f.output)
-	flags.Var(text{&f.credential, isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT to use for the dry-run mint (default: any existing credential)")
+	f.kubernetes.BindPerson(flags)
+	f.archive.Bind(flags)
+	f.archive.BindInsert(flags)
+	f.stream.Bind(flags)
+	cli.BindOutput(flags, &f.output)
+	flags.Var(cli.Text{Value: &f.credential, Check: isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT to use for the dry-run mint (default: any existing credential)")
 	flags.StringArrayVar(&f.apiServers, "apiserver", nil, "URL of a kube-apiserver, such as https://10.0.0.11:6443; repeat it to test each one (default: the endpoints of the kubernetes Service)")
-	flags.Var(span{&f.wait, time.Second}, "wait", "how long to wait for the dry run's audit events; the audit webhook batches them for up to 30s")
-	flags.Var(span{&f.timeout, time.Nanosecond}, "timeout", "time limit for all checks (default: five times --wait, at least 2m)")
-	flags.Var(span{&f.retention, time.Minute}, "retention", "how long the archive must keep events (default: the mint server's --retention)")
+	flags.Var(cli.Duration{Value: &f.wait, Least: time.Second}, "wait", "how long to wait for the dry run's audit events; the audit webhook batches them for up to 30s")
+	flags.Var(cli.Duration{Value: &f.timeout, Least: time.Nanosecond}, "timeout", "time limit for all checks (default: five times --wait, at least 2m)")
+	flags.Var(cli.Duration{Value: &f.retention, Least: time.Minute}, "retention", "how long the archive must keep events (default: the mint server's --retention)")
 	flags.StringVar(&f.servingSecret, "serving-secret", "", "TLS Secret of the mint server (default: mintlog-mint-tls)")
-	flags.Var(text{&f.mintAddress, isAddress}, "mint-address", "host:port of the mint server, to check the certificate it serves instead of the one in its Secret")
+	flags.Var(cli.Text{Value: &f.mintAddress, Check: cli.IsAddress}, "mint-address", "host:port of the mint server, to check the certificate it serves instead of the one in its Secret")
 	flags.StringArrayVar(&f.metrics, "metrics", nil, "metrics URL of a component, to check its version, log format and webhook client certificates; repeatable (default: ingest pods, through kube-apiserver)")
-	f.kubernetes.bindDeprecatedIdentities(flags)
-	return noArguments(c)
+	f.kubernetes.BindDeprecatedIdentities(flags)
+	return cli.NoArguments(c)
 }
 
 func isCredential(given string) error {
 	namespace, name, _ := strings.Cut(given, "/")
-	return unless(namespace != "" && name != "" && !strings.ContainsAny(name, "/") && !strings.ContainsAny(given, "?#%"), "must have the form tenant-acme/postgres-orders.app")
+	return cli.Unless(namespace != "" && name != "" && !strings.ContainsAny(name, "/") && !strings.ContainsAny(given, "?#%"), "must have the form tenant-acme/postgres-orders.app")
 }
 
 func (f *doctorFlags) run(c *cobra.Command) (err error) {
@@ -121,30 +123,30 @@ func (f *doctorFlags) options(ctx context.Context, p runtime) (o doctor.Options,
 			return o, errors.New("--metrics must be a URL such as http://localhost:9404/metrics")
 		}
 	}
-	if err := errors.Join(f.stream.validate(), f.archive.validate()); err != nil {
+	if err := errors.Join(f.stream.Validate(), f.archive.Validate()); err != nil {
 		return o, err
 	}
-	c, err := f.kubernetes.connect("doctor")
+	c, err := f.kubernetes.Connect("doctor")
 	if err != nil {
 		return o, err
 	}
-	mintlog, _ := c.installation(ctx) // where it cannot be seen the checks look at the usual one, and say what is wrong
-	o = doctor.Options{Config: c.config, Identities: enrolment.Usual, APIServers: f.apiServers, Wait: f.wait}
-	if found, err := f.kubernetes.findIdentities(ctx, c); err == nil {
+	mintlog, _ := c.Installation(ctx) // where it cannot be seen the checks look at the usual one, and say what is wrong
+	o = doctor.Options{Config: c.Config, Identities: enrolment.Usual, APIServers: f.apiServers, Wait: f.wait}
+	if found, err := f.kubernetes.FindIdentities(ctx, c); err == nil {
 		o.Identities = found
 	}
-	if o.Retention, err = time.ParseDuration(mintlog.told["--retention"]); err != nil {
+	if o.Retention, err = time.ParseDuration(mintlog.Told["--retention"]); err != nil {
 		o.Retention = defaultRetention
 	}
 	o.Retention = cmp.Or(f.retention, o.Retention)
 	o.MintAddress, o.ServingSecret, o.Metrics, o.Version = f.mintAddress, f.servingSecret, f.metrics, version.Number()
-	o.Strict = cmp.Or(mintlog.told["--attribution"], eventual) != eventual
-	o.AttributionDeadline, _ = time.ParseDuration(mintlog.told["--attribution-deadline"]) // 0 if it is not set
-	o.FrontProxyNames = strings.FieldsFunc(mintlog.told["--front-proxy-names"], func(r rune) bool { return r == ',' })
+	o.Strict = cmp.Or(mintlog.Told["--attribution"], eventual) != eventual
+	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
+	o.FrontProxyNames = strings.FieldsFunc(mintlog.Told["--front-proxy-names"], func(r rune) bool { return r == ',' })
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
-	o.HasInsertURL = f.archive.access.InsertURL != ""
-	if f.archive.url != "" {
-		if o.Archive, err = f.archive.openOf(mintlog); err != nil {
+	o.HasInsertURL = f.archive.Access.InsertURL != ""
+	if f.archive.URL != "" {
+		if o.Archive, err = f.archive.OpenOf(mintlog); err != nil {
 			return o, err
 		}
 	}

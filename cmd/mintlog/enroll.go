@@ -15,6 +15,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/enrolment"
@@ -22,25 +24,25 @@ import (
 
 // enrolFlags say as whom namespaces are enrolled, and in which cluster.
 type enrolFlags struct {
-	kubernetes clusterFlags
+	kubernetes connect.ClusterFlags
 	dryRun     bool
 	binds      bool   // the command grants permissions to the identities
 	output     string // if set, stdout is reserved for manifests
 }
 
-func (f *enrolFlags) bind(flags *pflag.FlagSet) {
-	f.kubernetes.bindPerson(flags)
-	f.kubernetes.bindDeprecatedIdentities(flags)
+func (f *enrolFlags) Bind(flags *pflag.FlagSet) {
+	f.kubernetes.BindPerson(flags)
+	f.kubernetes.BindDeprecatedIdentities(flags)
 	flags.BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the server without applying them")
 }
 
 func (f *enrolFlags) open(ctx context.Context) (*enrolment.Enroller, error) {
-	c, err := f.kubernetes.connect("enroll")
+	c, err := f.kubernetes.Connect("enroll")
 	if err != nil {
 		return nil, err
 	}
-	identities, err := f.kubernetes.findIdentities(ctx, c)
-	return &enrolment.Enroller{Client: c.client, Identities: identities, DryRun: f.dryRun}, err
+	identities, err := f.kubernetes.FindIdentities(ctx, c)
+	return &enrolment.Enroller{Client: c.Client, Identities: identities, DryRun: f.dryRun}, err
 }
 
 // forEach does something for each namespace, and goes on with the next where it fails.
@@ -50,7 +52,7 @@ func (f *enrolFlags) forEach(c *cobra.Command, namespaces []string, do func(*enr
 		return err
 	}
 	if f.binds {
-		if err := f.kubernetes.checkGivenIdentities(c.Context(), e, c.ErrOrStderr()); err != nil {
+		if err := f.kubernetes.CheckGivenIdentities(c.Context(), e, c.ErrOrStderr()); err != nil {
 			return err
 		}
 	}
@@ -99,7 +101,7 @@ The command is idempotent.`,
   mintlog enroll tenant-acme tenant-beta`,
 		Args: func(c *cobra.Command, namespaces []string) error {
 			if !c.Flags().Changed("accounts") {
-				return cmp.Or(someNamespaces(c, namespaces), unless(!add && f.output == "", "--add and --output require --accounts"))
+				return cmp.Or(someNamespaces(c, namespaces), cli.Unless(!add && f.output == "", "--add and --output require --accounts"))
 			}
 			if _, err := namedaccess.SecretNames(accounts); err != nil {
 				return fmt.Errorf("--accounts: %w", err)
@@ -133,10 +135,10 @@ The command is idempotent.`,
 			})
 		},
 	}
-	f.bind(c.Flags())
+	f.Bind(c.Flags())
 	c.Flags().StringSliceVar(&accounts, "accounts", nil, "grant only the Secrets of these accounts, each as ACCOUNTSET.USER; replaces the previous list")
 	c.Flags().BoolVar(&add, "add", false, "keep the accounts that are already granted by name")
-	c.Flags().VarP(text{&f.output, oneOf("yaml")}, "output", "o", "yaml: print the Roles and RoleBindings of --accounts")
+	c.Flags().VarP(cli.Text{Value: &f.output, Check: cli.OneOf("yaml")}, "output", "o", "yaml: print the Roles and RoleBindings of --accounts")
 	return c
 }
 
@@ -166,7 +168,7 @@ func printManifests[T any](out io.Writer, objects []T) error {
 }
 
 func someNamespaces(_ *cobra.Command, namespaces []string) error {
-	return unless(len(namespaces) > 0, "name the namespaces")
+	return cli.Unless(len(namespaces) > 0, "name the namespaces")
 }
 
 func unenrollCommand() *cobra.Command {
@@ -196,7 +198,7 @@ belongs to a chart returns with that chart's next upgrade.`,
 			})
 		},
 	}
-	f.bind(c.Flags())
+	f.Bind(c.Flags())
 	return c
 }
 
@@ -226,9 +228,9 @@ mintlog's roles. SECRETS is "all", or the names that mintlog can read.`,
 			return printEnrolments(c.OutOrStdout(), all)
 		},
 	}
-	f.kubernetes.bindPerson(c.Flags())
-	f.kubernetes.bindDeprecatedIdentities(c.Flags())
-	return noArguments(c)
+	f.kubernetes.BindPerson(c.Flags())
+	f.kubernetes.BindDeprecatedIdentities(c.Flags())
+	return cli.NoArguments(c)
 }
 
 func printEnrolments(out io.Writer, all []enrolment.Enrolment) error {

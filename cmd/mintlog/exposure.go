@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/internal/exposure"
 	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -27,11 +28,11 @@ func exposureCommand() *cobra.Command {
 	const sources = `Current passwords come from the Credential view, with your permissions, and reads
 from --log or else VictoriaLogs. mintlog does not archive reads: VictoriaLogs
 has them only if the platform's own pipeline stores them.`
-	var kubernetes clusterFlags
-	var where archiveFlags
+	var kubernetes connect.ClusterFlags
+	var where connect.ArchiveFlags
 	c := exposure.Command("mintlog", sources, func(ctx context.Context, s *exposure.Search) error {
-		mintlog, _ := kubernetes.findInstallation(ctx, "exposure") // a tenant may still list credentials
-		s.Own = attribution.InNamespace(mintlog.namespace)
+		mintlog, _ := kubernetes.FindInstallation(ctx, "exposure") // a tenant may still list credentials
+		s.Own = attribution.InNamespace(mintlog.Namespace)
 		var logErr, viewErr error
 		if len(s.Logs) == 0 {
 			if logErr = exposureFromArchive(ctx, s, &where, mintlog); logErr != nil {
@@ -39,8 +40,8 @@ has them only if the platform's own pipeline stores them.`
 			}
 		}
 		// The view is read last, so that it has every mint that the log has.
-		if mintlog.cluster == nil {
-			mintlog.cluster, viewErr = kubernetes.connect("exposure")
+		if mintlog.Cluster == nil {
+			mintlog.Cluster, viewErr = kubernetes.Connect("exposure")
 		}
 		if viewErr == nil {
 			viewErr = exposureFromView(ctx, s, mintlog)
@@ -50,10 +51,10 @@ has them only if the platform's own pipeline stores them.`
 		} else if viewErr != nil {
 			s.NotChecked("cannot read the Credential view, so passwords that the log lacks are unknown", viewErr)
 		}
-		return cmp.Or(ctx.Err(), where.validate())
+		return cmp.Or(ctx.Err(), where.Validate())
 	})
-	kubernetes.bindPerson(c.Flags())
-	where.bind(c.Flags())
+	kubernetes.BindPerson(c.Flags())
+	where.Bind(c.Flags())
 	logscan.BindCluster(c.Flags())
 	return c
 }
@@ -61,16 +62,16 @@ has them only if the platform's own pipeline stores them.`
 // longestWithoutReads is how long a cluster that logs reads of Secrets may log none.
 const longestWithoutReads = time.Hour
 
-func exposureFromArchive(ctx context.Context, s *exposure.Search, where *archiveFlags, mintlog *installation) error {
-	if where.url == "" {
+func exposureFromArchive(ctx context.Context, s *exposure.Search, where *connect.ArchiveFlags, mintlog *connect.Installation) error {
+	if where.URL == "" {
 		return errors.New("neither --log nor --victorialogs is set")
 	}
-	archived, err := where.openOf(mintlog)
+	archived, err := where.OpenOf(mintlog)
 	if err != nil {
 		return err
 	}
-	record, err := (&keyFlags{}).load(ctx, mintlog)
-	if err = cmp.Or(err, unless(record.HasGaps, "the projector has not written it")); err != nil {
+	record, err := (&connect.KeyFlags{}).Load(ctx, mintlog)
+	if err = cmp.Or(err, cli.Unless(record.HasGaps, "the projector has not written it")); err != nil {
 		s.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps are unknown", err)
 	}
 	known := coverage.Archive{Now: s.Now, Installed: record.Created, Gaps: record.Gaps, BehindSince: record.BehindSince}
@@ -110,8 +111,8 @@ func exposureFromArchive(ctx context.Context, s *exposure.Search, where *archive
 	return nil
 }
 
-func exposureFromView(ctx context.Context, s *exposure.Search, mintlog *installation) error {
-	credentials, omitted, err := mintlog.credentials(ctx, s.Namespace, "")
+func exposureFromView(ctx context.Context, s *exposure.Search, mintlog *connect.Installation) error {
+	credentials, omitted, err := mintlog.Credentials(ctx, s.Namespace, "")
 	if err != nil {
 		return err
 	}

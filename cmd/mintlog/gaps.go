@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -41,7 +41,7 @@ func (k *knownGaps) follow(s *stream.Stream) part {
 }
 
 func gapsCommand() *cobra.Command {
-	kubernetes, direct, output, onlyOpen := &clusterFlags{}, &streamGapsFlags{}, "", false
+	kubernetes, direct, output, onlyOpen := &connect.ClusterFlags{}, &streamGapsFlags{}, "", false
 	c := &cobra.Command{
 		Use:   "gaps",
 		Short: "List the known gaps in the audit log",
@@ -55,13 +55,13 @@ there within 30 seconds. With -o json it prints one object per line.`,
 		Example: `  mintlog gaps
   mintlog gaps --open -o json`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			read := kubernetes.readGaps
+			read := kubernetes.ReadGaps
 			if direct.selected(c.Flags()) {
 				read = direct.read
 			}
 			list, err := read(c.Context())
 			if err != nil && direct.isDefault(c.Flags()) {
-				fmt.Fprintf(c.ErrOrStderr(), "%s; reading the stream in %s instead\n", shown(err), defaultState)
+				fmt.Fprintf(c.ErrOrStderr(), "%s; reading the stream in %s instead\n", cli.ErrorText(err), defaultState)
 				list, err = direct.read(c.Context())
 			}
 			if err != nil {
@@ -77,28 +77,12 @@ there within 30 seconds. With -o json it prints one object per line.`,
 			return err
 		},
 	}
-	kubernetes.bindPerson(c.Flags())
-	direct.bind(c.Flags())
-	bindOutput(c.Flags(), &output)
+	kubernetes.BindPerson(c.Flags())
+	direct.Bind(c.Flags())
+	cli.BindOutput(c.Flags(), &output)
 	c.Flags().BoolVar(&onlyOpen, "open", false, "list only open gaps, accepted or not")
 	c.AddCommand(acceptGapsCommand())
-	return noArguments(c)
-}
-
-// readGaps returns the gaps that the projector copied to the mintlog-seals ConfigMap.
-func (f *clusterFlags) readGaps(ctx context.Context) ([]gap.Gap, error) {
-	mintlog, err := f.findInstallation(ctx, "gaps")
-	if err != nil {
-		return nil, err
-	}
-	record, err := mintlog.seals(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if !record.HasGaps {
-		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", seals.ConfigMapName)
-	}
-	return record.Gaps, nil
+	return cli.NoArguments(c)
 }
 
 func printGapsJSON(out io.Writer, list []gap.Gap) error {
@@ -133,7 +117,7 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 		if g.Bytes > 0 {
 			bytes = fmt.Sprint(g.Bytes)
 		}
-		rows = append(rows, []string{state, printable.Name(g.Source), cli.GapStart(g), utc(g.End()), bytes, utc(g.FoundAt), cli.GapReason(g)})
+		rows = append(rows, []string{state, printable.Name(g.Source), cli.GapStart(g), cli.UTC(g.End()), bytes, cli.UTC(g.FoundAt), cli.GapReason(g)})
 	}
 	if err := printable.WriteTable(out, rows); err != nil {
 		return err
@@ -162,11 +146,11 @@ func remedy(list []gap.Gap) string {
 	}
 	text := fmt.Sprintf("\nOpen gaps: %d. If VictoriaLogs has the missing events, this command closes them:\n  mintlog replay", open)
 	if beginless < open {
-		text += " --since " + utc(since)
+		text += " --since " + cli.UTC(since)
 	} else {
 		text += " --since TIME"
 	}
-	text += " --until " + utc(until.Truncate(time.Second).Add(time.Second))
+	text += " --until " + cli.UTC(until.Truncate(time.Second).Add(time.Second))
 	if beginless > 0 {
 		text += " --nothing-before\nSome gaps have no known start. Set --since to the earliest time from which you need events."
 	}

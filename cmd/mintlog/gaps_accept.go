@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/internal/verification"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -46,9 +47,9 @@ It needs permission to update the mintlog-seals ConfigMap.`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	f.archive.bind(flags)
-	f.kubernetes.bindPerson(flags)
-	f.keys.bind(flags)
+	f.archive.Bind(flags)
+	f.kubernetes.BindPerson(flags)
+	f.keys.Bind(flags)
 	flags.Var(&f.since, "since", "time from which the archive must be complete, as for verify")
 	flags.StringVar(&f.reason, "reason", "", "why the loss is permanent; required with an ID")
 	return c
@@ -57,12 +58,12 @@ It needs permission to update the mintlog-seals ConfigMap.`,
 func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 	f.reason = strings.TrimSpace(f.reason)
 	if err := errors.Join(
-		unless(len(ids) == 0 || f.reason != "", "--reason is required"),
-		unless(len(f.reason) <= maxAcceptReason && utf8.ValidString(f.reason), fmt.Sprintf("--reason must be at most %d bytes of UTF-8", maxAcceptReason)),
+		cli.Unless(len(ids) == 0 || f.reason != "", "--reason is required"),
+		cli.Unless(len(f.reason) <= maxAcceptReason && utf8.ValidString(f.reason), fmt.Sprintf("--reason must be at most %d bytes of UTF-8", maxAcceptReason)),
 	); err != nil {
 		return err
 	}
-	mintlog, err := f.kubernetes.findInstallation(c.Context(), "gaps")
+	mintlog, err := f.kubernetes.FindInstallation(c.Context(), "gaps")
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 	if len(unknown) > 0 {
 		return fmt.Errorf("nothing was accepted: no open gap has the ID %q. It may have grown or closed; run mintlog gaps accept without an ID%s", unknown[0], f.archiveHint())
 	}
-	if err := seals.Accept(c.Context(), mintlog.client.CoreV1().ConfigMaps(mintlog.namespace), selected, f.reason); err != nil {
+	if err := seals.Accept(c.Context(), mintlog.Client.CoreV1().ConfigMaps(mintlog.Namespace), selected, f.reason); err != nil {
 		return err
 	}
 	for _, g := range selected {
@@ -93,14 +94,14 @@ func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 }
 
 // openGaps returns the recorded gaps that are open. Unless those include every ID, it adds the losses that verify finds.
-func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *installation, ids []string) ([]gap.Gap, error) {
-	record, err := mintlog.seals(c.Context())
+func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *connect.Installation, ids []string) ([]gap.Gap, error) {
+	record, err := mintlog.Seals(c.Context())
 	if err != nil {
 		return nil, err
 	}
 	open := slices.DeleteFunc(record.Gaps, func(g gap.Gap) bool { return !g.Open() })
 	slices.SortStableFunc(open, func(a, b gap.Gap) int { return a.AcceptedAt.Compare(b.AcceptedAt) }) // an ID selects what is not accepted yet
-	if _, unknown := selectGaps(open, ids); f.archive.url == "" || len(ids) > 0 && len(unknown) == 0 {
+	if _, unknown := selectGaps(open, ids); f.archive.URL == "" || len(ids) > 0 && len(unknown) == 0 {
 		return open, nil
 	}
 	say, stop := printable.Progress(c.ErrOrStderr())
@@ -137,7 +138,7 @@ func (f *acceptFlags) list(out io.Writer, outstanding []gap.Gap) error {
 }
 
 func (f *acceptFlags) archiveHint() string {
-	if f.archive.url != "" {
+	if f.archive.URL != "" {
 		return ""
 	}
 	return " (pass --victorialogs to include what verify finds missing)"

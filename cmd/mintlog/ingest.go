@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/file"
 	"github.com/mintlog/mintlog/store/stream"
@@ -23,20 +24,20 @@ type ingestFlags struct {
 	source    string
 }
 
-func (f *ingestFlags) bind(flags *pflag.FlagSet) {
+func (f *ingestFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.auditLogs, "audit-log", nil, "audit log file of a kube-apiserver, or a pattern such as '/var/log/*/audit.log', which also matches files created later; repeatable")
 	bindLogFormat(flags, &f.format, "audit-log-format", "envelope of the lines in the audit log files", envelope.FileFormats())
 	f.source = "path"
-	flags.Var(text{&f.source, oneOf("path", "name")}, "audit-log-source", "what identifies an --audit-log file in metrics and gaps: path, or name for its file name; matches of a pattern always use the path")
+	flags.Var(cli.Text{Value: &f.source, Check: cli.OneOf("path", "name")}, "audit-log-source", "what identifies an --audit-log file in metrics and gaps: path, or name for its file name; matches of a pattern always use the path")
 }
 
 func bindLogFormat(flags *pflag.FlagSet, format *string, name, usage string, formats []string) {
 	*format = string(envelope.Plain)
-	flags.Var(text{format, oneOf(formats...)}, name, usage+": "+strings.Join(formats, ", "))
+	flags.Var(cli.Text{Value: format, Check: cli.OneOf(formats...)}, name, usage+": "+strings.Join(formats, ", "))
 }
 
-func (f *ingestFlags) validate() error {
-	return unless(len(f.auditLogs) > 0 && !slices.Contains(f.auditLogs, ""), "--audit-log is required: changes are attributed from the audit log")
+func (f *ingestFlags) Validate() error {
+	return cli.Unless(len(f.auditLogs) > 0 && !slices.Contains(f.auditLogs, ""), "--audit-log is required: changes are attributed from the audit log")
 }
 
 func ingestCommand() *cobra.Command {
@@ -55,7 +56,7 @@ after the stream acknowledges them. --audit-log and --nats are required.`,
 		}
 		return ingest.parts(p, s, state)
 	}, where, ingest)
-	c.Flags().Var(text{&state, isFolder}, "state", "directory for the checkpoint")
+	c.Flags().Var(cli.Text{Value: &state, Check: cli.IsFolder}, "state", "directory for the checkpoint")
 	c.AddCommand(checkCommand(), webhookCommand(), webhookKubeconfigCommand())
 	return c
 }

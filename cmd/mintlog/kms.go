@@ -15,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/kms"
 	"github.com/mintlog/mintlog/mint/kms/wire"
@@ -28,14 +30,14 @@ type kmsFlags struct {
 	requireTLS                  bool
 }
 
-func (f *kmsFlags) bind(flags *pflag.FlagSet) {
+func (f *kmsFlags) Bind(flags *pflag.FlagSet) {
 	f.scope, f.serviceAccount = "/{namespace}", "kms"
-	flags.Var(text{&f.host, isKMS}, "host", "HOST:PORT of the KMS for KMSSecrets without hostAPI")
+	flags.Var(cli.Text{Value: &f.host, Check: isKMS}, "host", "HOST:PORT of the KMS for KMSSecrets without hostAPI")
 	flags.StringSliceVar(&f.allowed, "allowed-hosts", nil, "HOST:PORT of each further KMS that hostAPI may name")
-	flags.Var(text{&f.scope, kms.CheckScope}, "scope", "KMS path of each namespace; its KMSSecrets may read this path and those below it")
+	flags.Var(cli.Text{Value: &f.scope, Check: kms.CheckScope}, "scope", "KMS path of each namespace; its KMSSecrets may read this path and those below it")
 	flags.StringArrayVar(&f.allowedPaths, "allowed-path", nil, "`NAMESPACE=PATH` that may be read in addition to --scope; * is every namespace, / is the root alone (repeatable)")
 	flags.BoolVar(&f.requireTLS, "require-tls", false, "refuse to sync a KMSSecret whose credentialsRef holds no TLS certificates")
-	flags.Var(text{&f.serviceAccount, isServiceAccount}, "service-account", "this component's ServiceAccount in --namespace, used in suggested commands")
+	flags.Var(cli.Text{Value: &f.serviceAccount, Check: connect.IsServiceAccount}, "service-account", "this component's ServiceAccount in --namespace, used in suggested commands")
 }
 
 func isKMS(host string) error {
@@ -43,7 +45,7 @@ func isKMS(host string) error {
 	return err
 }
 
-func (f *kmsFlags) validate() error {
+func (f *kmsFlags) Validate() error {
 	if f.host == "" && len(f.allowed) == 0 {
 		return errors.New("--host or --allowed-hosts is required")
 	}
@@ -74,7 +76,7 @@ func (f *kmsFlags) pathsByNamespace() map[string][]string {
 }
 
 func kmsCommand() *cobra.Command {
-	kubernetes, house, f := &clusterFlags{}, &houseFlags{}, &kmsFlags{}
+	kubernetes, house, f := &connect.ClusterFlags{}, &houseFlags{}, &kmsFlags{}
 	c := running(&cobra.Command{
 		Use:   "kms",
 		Short: "Sync Secrets from a KMS",
@@ -90,13 +92,13 @@ It has no access to Secrets until "mintlog kms grant" grants it for a KMSSecret.
 	return c
 }
 
-func (f *kmsFlags) parts(p runtime, house *houseFlags, kubernetes *clusterFlags) ([]part, error) {
-	c, err := kubernetes.connect("kms")
+func (f *kmsFlags) parts(p runtime, house *houseFlags, kubernetes *connect.ClusterFlags) ([]part, error) {
+	c, err := kubernetes.Connect("kms")
 	if err != nil {
 		return nil, err
 	}
 	operator, err := kms.New(kms.Options{
-		Client: c.client, Objects: c.objects, Host: f.host, AllowedHosts: f.allowed, Scope: f.scope,
+		Client: c.Client, Objects: c.Objects, Host: f.host, AllowedHosts: f.allowed, Scope: f.scope,
 		AllowedPaths: f.pathsByNamespace(), RequireTLS: f.requireTLS,
 		ServiceAccount: house.namespace + ":" + f.serviceAccount, Log: p.log.With("part", "kms"), Registerer: p.registry,
 	})
@@ -108,7 +110,7 @@ func (f *kmsFlags) parts(p runtime, house *houseFlags, kubernetes *clusterFlags)
 
 // kmsGrantFlags say what is granted, to whom, and by whom.
 type kmsGrantFlags struct {
-	kubernetes                clusterFlags
+	kubernetes                connect.ClusterFlags
 	namespace, serviceAccount string
 	print                     bool
 }
@@ -130,8 +132,8 @@ With --print it prints them for a GitOps repository instead.`,
 		RunE: func(c *cobra.Command, names []string) error { return f.run(c.Context(), c.OutOrStdout(), names[0]) },
 	}
 	flags := c.Flags()
-	f.kubernetes.bindPerson(flags)
-	flags.VarP(text{&f.namespace, isNamespace}, "namespace", "n", "namespace of the KMSSecret")
+	f.kubernetes.BindPerson(flags)
+	flags.VarP(cli.Text{Value: &f.namespace, Check: connect.IsNamespace}, "namespace", "n", "namespace of the KMSSecret")
 	flags.StringVar(&f.serviceAccount, "service-account", kms.DefaultServiceAccount, `ServiceAccount of "mintlog kms", as NAMESPACE:NAME`)
 	flags.BoolVar(&f.print, "print", false, "print the grant as YAML instead of applying it")
 	return c
@@ -143,14 +145,14 @@ func (f *kmsGrantFlags) run(ctx context.Context, out io.Writer, name string) err
 	if f.namespace == "" {
 		return errors.New("--namespace is required")
 	}
-	if err := errors.Join(isNamespace(namespace), isServiceAccount(account)); err != nil {
+	if err := errors.Join(connect.IsNamespace(namespace), connect.IsServiceAccount(account)); err != nil {
 		return fmt.Errorf("--service-account %q: must be NAMESPACE:NAME", f.serviceAccount)
 	}
-	c, err := f.kubernetes.connect("kms-grant")
+	c, err := f.kubernetes.Connect("kms-grant")
 	if err != nil {
 		return err
 	}
-	object, err := c.objects.Resource(kms.Resource).Namespace(f.namespace).Get(ctx, name, metav1.GetOptions{})
+	object, err := c.Objects.Resource(kms.Resource).Namespace(f.namespace).Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return fmt.Errorf("there is no KMSSecret %s in %s: apply it first", name, f.namespace)
 	}
@@ -174,7 +176,7 @@ func (f *kmsGrantFlags) run(ctx context.Context, out io.Writer, name string) err
 			_, err = fmt.Fprintf(out, "---\n%s", manifest)
 		} else if err == nil {
 			resource := rbacv1.SchemeGroupVersion.WithResource(grant.resource)
-			_, err = c.objects.Resource(resource).Namespace(f.namespace).Patch(ctx, role.Name, types.ApplyPatchType, manifest, metav1.PatchOptions{FieldManager: "mintlog", Force: new(true)})
+			_, err = c.Objects.Resource(resource).Namespace(f.namespace).Patch(ctx, role.Name, types.ApplyPatchType, manifest, metav1.PatchOptions{FieldManager: "mintlog", Force: new(true)})
 		}
 		if err != nil {
 			return fmt.Errorf("apply the grant's %s: %w", grant.resource, err)

@@ -29,12 +29,10 @@ func main() {
 	}
 	stop()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "mintlog:", shown(err))
+		fmt.Fprintln(os.Stderr, "mintlog:", cli.ErrorText(err))
 		os.Exit(1)
 	}
 }
-
-var shown = cli.ErrorText
 
 func command() *cobra.Command {
 	root := &cobra.Command{
@@ -77,7 +75,7 @@ func pointToPlugin(_ *cobra.Command, arguments []string) error {
 func checkCommand() *cobra.Command { return logcheck.Command("mintlog ingest") }
 
 func versionCommand() *cobra.Command {
-	return noArguments(&cobra.Command{
+	return cli.NoArguments(&cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the commit",
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
@@ -137,7 +138,7 @@ func TestTheVersionIsPrinted(t *testing.T) {
 }
 
 func TestWhatOthersNamedIsShownHarmless(t *testing.T) {
-	assert.Equal(t, "one: \\x1b[2J\ntwo\\r", shown(errors.Join(errors.New("one: \x1b[2J"), errors.New("two\r"))))
+	assert.Equal(t, "one: \\x1b[2J\ntwo\\r", cli.ErrorText(errors.Join(errors.New("one: \x1b[2J"), errors.New("two\r"))))
 
 	var out bytes.Buffer
 	require.NoError(t, printEnrolments(&out, []enrolment.Enrolment{{Namespace: "tenant-acme", Others: []string{"user \x1b[2J\t\n"}}}))

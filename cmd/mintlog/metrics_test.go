@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/ingest/fluentbit"
 	"github.com/mintlog/mintlog/test/framework/reference"
 )
@@ -67,14 +68,14 @@ func everyMetric(t *testing.T) []string {
 	t.Cleanup(func() { require.NoError(t, p.close()) })
 	s, err := (&streamFlags{state: state}).make(t.Context(), p)
 	require.NoError(t, err)
-	house, limits, kubernetes := &houseFlags{namespace: "mintlog", policies: "require"}, &limitFlags{}, &clusterFlags{kubeconfig: kubeconfig}
+	house, limits, kubernetes := &houseFlags{namespace: "mintlog", policies: "require"}, &limitFlags{}, &connect.ClusterFlags{Kubeconfig: kubeconfig}
 	add := func(_ []part, err error) { require.NoError(t, err) }
 	add((&mintFlags{bindAddress: "127.0.0.1", certFile: certificate, keyFile: key, retention: 24 * time.Hour, attribution: strict}).parts(p, house, limits, &knownGaps{}, s, kubernetes))
 	add((&accountsFlags{workers: 1, projector: "projector", removalDelay: time.Minute}).parts(p, house, limits, kubernetes, true))
 	add((&ingestFlags{auditLogs: []string{filepath.Join(state, "audit.log")}}).parts(p, s, state))
 	add((&webhookFlags{address: "127.0.0.1:0", certFile: certificate, keyFile: key, clientCAFile: ca, setAside: filepath.Join(state, "aside")}).parts(p, s))
 	add((&projectFlags{workers: 1, own: []string{"mint"}}).parts(p, s, house, kubernetes))
-	add((&archiveFlags{flags: &pflag.FlagSet{}, url: "http://127.0.0.1:1", cluster: "c"}).parts(p, s, filepath.Join(state, "key"), 0))
+	add(archiveParts(p, &connect.ArchiveFlags{Flags: &pflag.FlagSet{}, URL: "http://127.0.0.1:1", Cluster: "c"}, s, filepath.Join(state, "key"), 0))
 	add((&kmsFlags{host: "127.0.0.1:1", scope: "/{namespace}", serviceAccount: "kms"}).parts(p, house, kubernetes))
 	_, err = fluentbit.New(fluentbit.Options{Name: "n", TagPrefix: "audit.", Publisher: s, Registerer: p.registry})
 	require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/migrate"
@@ -18,7 +19,7 @@ import (
 
 // migrateFlags say as whom applications are converted, and which.
 type migrateFlags struct {
-	kubernetes  clusterFlags
+	kubernetes  connect.ClusterFlags
 	definitions []string
 	converted   map[string]string
 	rotate      []string
@@ -124,7 +125,7 @@ func (f *migrateFlags) command(name, short, long string, do func(*migrate.Migrat
 			return nil
 		},
 	}
-	f.kubernetes.bindPerson(c.Flags())
+	f.kubernetes.BindPerson(c.Flags())
 	c.Flags().StringArrayVar(&f.definitions, "definition", nil, "`FILE` with an ApplicationDefinition that is not in the cluster yet")
 	return c
 }
@@ -133,18 +134,18 @@ func (f *migrateFlags) open(c *cobra.Command, namespaces []string) (*migrate.Mig
 	if err := migrate.CheckVersions(f.converted); err != nil {
 		return nil, fmt.Errorf("--chart-version %w", err)
 	}
-	cluster, err := f.kubernetes.connect("migrate")
+	cluster, err := f.kubernetes.Connect("migrate")
 	if err != nil {
 		return nil, err
 	}
 	m := &migrate.Migration{
-		Client: cluster.client, Objects: cluster.objects, Definitions: map[string]*informers.Definition{}, Converted: f.converted,
+		Client: cluster.Client, Objects: cluster.Objects, Definitions: map[string]*informers.Definition{}, Converted: f.converted,
 		Webhooks: webhook.New(webhook.Options{}), Random: rand.Reader,
 	}
 	if m.Namespaces, err = migrate.Enrolled(c.Context(), m.Client, namespaces); err != nil {
 		return nil, err
 	}
-	definitions, err := cluster.list(c.Context(), informers.DefinitionResource, "")
+	definitions, err := cluster.List(c.Context(), informers.DefinitionResource, "")
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/mint/credential"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/policyprobe"
@@ -50,32 +53,32 @@ const defaultRetention = 30 * 24 * time.Hour
 // patience is how long a strict mint waits for the audit log before it is answered 503.
 const patience = 2 * time.Second
 
-func (f *mintFlags) bind(flags *pflag.FlagSet) {
+func (f *mintFlags) Bind(flags *pflag.FlagSet) {
 	f.bindAddress, f.attribution, f.retention, f.deadline = "0.0.0.0", eventual, defaultRetention, credential.Settling
-	flags.Var(text{&f.bindAddress, isHost}, "bind-address", "address the credentials API listens on")
+	flags.Var(cli.Text{Value: &f.bindAddress, Check: isHost}, "bind-address", "address the credentials API listens on")
 	flags.Uint16Var(&f.port, "secure-port", 6443, "port of the credentials API")
-	flags.Var(text{&f.certFile, isFile}, "tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
-	flags.Var(text{&f.keyFile, isFile}, "tls-private-key-file", "key of the serving certificate, PEM")
+	flags.Var(cli.Text{Value: &f.certFile, Check: cli.IsFile}, "tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
+	flags.Var(cli.Text{Value: &f.keyFile, Check: cli.IsFile}, "tls-private-key-file", "key of the serving certificate, PEM")
 	flags.StringSliceVar(&f.frontProxyNames, "front-proxy-names", nil, "common names of kube-apiserver's front-proxy client certificate; used if kube-apiserver has no --requestheader-allowed-names")
-	flags.Var(span{&f.retention, credential.Settling}, "retention", "retention of the audit log; an older operation without an audit event is Expired instead of Unattributed")
-	flags.Var(span{&f.deadline, time.Second}, "attribution-deadline", "how long an operation stays Pending without its audit event before it is reported as Unattributed")
-	flags.Var(span{&f.shutdownDelay, 0}, "shutdown-delay", "how long to keep serving after SIGTERM while reporting not ready")
-	flags.Var(text{&f.attribution, oneOf(eventual, strict, exceptImpersonated)}, "attribution", "eventual: change the password at once and attribute it afterwards; strict: wait until the audit log records the request, and refuse impersonated requests; strict-except-impersonated: also accept impersonated requests, and attribute them afterwards")
+	flags.Var(cli.Duration{Value: &f.retention, Least: credential.Settling}, "retention", "retention of the audit log; an older operation without an audit event is Expired instead of Unattributed")
+	flags.Var(cli.Duration{Value: &f.deadline, Least: time.Second}, "attribution-deadline", "how long an operation stays Pending without its audit event before it is reported as Unattributed")
+	flags.Var(cli.Duration{Value: &f.shutdownDelay, Least: 0}, "shutdown-delay", "how long to keep serving after SIGTERM while reporting not ready")
+	flags.Var(cli.Text{Value: &f.attribution, Check: cli.OneOf(eventual, strict, exceptImpersonated)}, "attribution", "eventual: change the password at once and attribute it afterwards; strict: wait until the audit log records the request, and refuse impersonated requests; strict-except-impersonated: also accept impersonated requests, and attribute them afterwards")
 	flags.BoolVar(&f.metricsUserNames, "metrics-user-names", false, "label each credential's metric with the user who last changed its password; anyone who can read the metrics sees the names")
 	f.bindDeprecated(flags)
 }
 
-func (f *mintFlags) validate() error {
+func (f *mintFlags) Validate() error {
 	return errors.Join(
-		unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are needed: kube-apiserver calls the credentials API over TLS"),
-		unless(f.deadline <= f.retention, "--attribution-deadline must not exceed --retention"),
-		unless(!slices.Contains(f.frontProxyNames, ""), "--front-proxy-names must not contain an empty name"),
+		cli.Unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are needed: kube-apiserver calls the credentials API over TLS"),
+		cli.Unless(f.deadline <= f.retention, "--attribution-deadline must not exceed --retention"),
+		cli.Unless(!slices.Contains(f.frontProxyNames, ""), "--front-proxy-names must not contain an empty name"),
 		f.validateDeprecated(),
 	)
 }
 
 func mintCommand() *cobra.Command {
-	kubernetes, house, limits, where, mint := &clusterFlags{}, &houseFlags{}, &limitFlags{}, &natsFlags{}, &mintFlags{}
+	kubernetes, house, limits, where, mint := &connect.ClusterFlags{}, &houseFlags{}, &limitFlags{}, &natsFlags{}, &mintFlags{}
 	return running(&cobra.Command{
 		Use:   "mint",
 		Short: "Serve the credentials API behind kube-apiserver",
@@ -112,7 +115,7 @@ func (f *mintFlags) witness(log credential.Receptions) (*credential.Witness, err
 }
 
 // parts are the caches of the mint server and the server.
-func (f *mintFlags) parts(p runtime, house *houseFlags, limits *limitFlags, gaps credential.Gaps, receptions credential.Receptions, kubernetes *clusterFlags) ([]part, error) {
+func (f *mintFlags) parts(p runtime, house *houseFlags, limits *limitFlags, gaps credential.Gaps, receptions credential.Receptions, kubernetes *connect.ClusterFlags) ([]part, error) {
 	witness, err := f.witness(receptions)
 	if err != nil {
 		return nil, err
@@ -122,22 +125,22 @@ func (f *mintFlags) parts(p runtime, house *houseFlags, limits *limitFlags, gaps
 	if err := errors.Join(server.LogKubernetes(p.log), f.applyVerbosity()); err != nil {
 		return nil, err
 	}
-	c, err := kubernetes.connect("mint")
+	c, err := kubernetes.Connect("mint")
 	if err != nil {
 		return nil, err
 	}
-	caches, err := informers.New(informers.Options{Config: c.config, Log: log})
+	caches, err := informers.New(informers.Options{Config: c.Config, Log: log})
 	if err != nil {
 		return nil, err
 	}
 	storage := credential.New(credential.Options{
-		Cluster: caches, Limits: limits.Limits, Client: c.client.CoreV1(), Webhooks: askWebhooks(p, "mint"), Random: rand.Reader, Now: time.Now,
+		Cluster: caches, Limits: limits.Limits, Client: c.Client.CoreV1(), Webhooks: askWebhooks(p, "mint"), Random: rand.Reader, Now: time.Now,
 		AttributionDeadline: f.deadline, OmitLastChangeMetric: !f.lastChangeMetric, MetricsUserNames: f.metricsUserNames,
 		Retention: f.retention, Gaps: gaps, Witness: witness, Log: log, Registerer: p.registry,
 	})
 	s, err := server.New(server.Options{
 		Address:  net.JoinHostPort(f.bindAddress, strconv.Itoa(int(f.port))),
-		CertFile: f.certFile, KeyFile: f.keyFile, Config: c.config, Storage: storage, FrontProxyNames: f.frontProxyNames,
+		CertFile: f.certFile, KeyFile: f.keyFile, Config: c.Config, Storage: storage, FrontProxyNames: f.frontProxyNames,
 		Ready:         map[string]func() error{"caches": synced(caches)},
 		ShutdownDelay: f.shutdownDelay, Log: log, Registerer: p.registry,
 	})
@@ -174,4 +177,9 @@ func synced(caches *informers.Cluster) func() error {
 // askWebhooks asks the webhooks of definitions for a part.
 func askWebhooks(p runtime, part string) *webhook.Clients {
 	return webhook.New(webhook.Options{Registerer: prometheus.WrapRegistererWith(prometheus.Labels{"part": part}, p.registry)})
+}
+
+// isHost wants an IP address, or a name that may resolve to one.
+func isHost(given string) error {
+	return cli.Unless(net.ParseIP(given) != nil || len(validation.IsDNS1123Subdomain(given)) == 0, "must be an IP address of this machine, such as 0.0.0.0")
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/page"
 )
 
@@ -25,9 +26,9 @@ the token of the logged-in user.`,
 		return []part{p.serve("the web UI", "--address", address, page.Files(path))}, nil
 	})
 	isPath := func(given string) error {
-		return unless(below.MatchString(given), "must be a path such as /credentials")
+		return cli.Unless(below.MatchString(given), "must be a path such as /credentials")
 	}
-	c.Flags().Var(text{&address, isAddress}, "address", "HTTP listen address; the dashboard's host terminates TLS")
-	c.Flags().Var(text{&path, isPath}, "path", "path of the web UI on the dashboard's host")
+	c.Flags().Var(cli.Text{Value: &address, Check: cli.IsAddress}, "address", "HTTP listen address; the dashboard's host terminates TLS")
+	c.Flags().Var(cli.Text{Value: &path, Check: isPath}, "path", "path of the web UI on the dashboard's host")
 	return c
 }

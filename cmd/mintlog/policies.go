@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/policyprobe"
 )
@@ -14,16 +16,16 @@ import (
 // houseFlags say where mintlog itself lives, and whether it runs without its admission policies.
 type houseFlags struct{ namespace, policies string }
 
-func (f *houseFlags) bind(flags *pflag.FlagSet) {
+func (f *houseFlags) Bind(flags *pflag.FlagSet) {
 	f.namespace, f.policies = "mintlog", "require"
-	flags.Var(text{&f.namespace, isNamespace}, "namespace", "namespace that mintlog is installed in")
-	flags.Var(text{&f.policies, oneOf("require", "warn")}, "admission-policies", "require: do not start unless the admission policies are enforced; warn: log a warning and start")
+	flags.Var(cli.Text{Value: &f.namespace, Check: connect.IsNamespace}, "namespace", "namespace that mintlog is installed in")
+	flags.Var(cli.Text{Value: &f.policies, Check: cli.OneOf("require", "warn")}, "admission-policies", "require: do not start unless the admission policies are enforced; warn: log a warning and start")
 }
 
 // guard runs a part once the admission policies are in force for its identity, and looks at them again while it runs.
-func (f *houseFlags) guard(p runtime, name string, c *cluster, run part, policies ...string) part {
+func (f *houseFlags) guard(p runtime, name string, c *connect.Cluster, run part, policies ...string) part {
 	check := policyprobe.New(policyprobe.Options{
-		Client: c.client, Namespace: f.namespace, Part: name, Policies: policies, WarnOnly: f.policies == "warn",
+		Client: c.Client, Namespace: f.namespace, Part: name, Policies: policies, WarnOnly: f.policies == "warn",
 		Log: p.log.With("part", name), Registerer: p.registry,
 	})
 	return func(ctx context.Context) error {
@@ -40,7 +42,7 @@ func (f *houseFlags) guard(p runtime, name string, c *cluster, run part, policie
 // limitFlags bound the account Secrets, for the parts that make them.
 type limitFlags struct{ accountsecret.Limits }
 
-func (f *limitFlags) bind(flags *pflag.FlagSet) {
+func (f *limitFlags) Bind(flags *pflag.FlagSet) {
 	flags.IntVar(&f.PerApplication, "accounts-per-application", accountsecret.DefaultLimits.PerApplication, "maximum number of account Secrets per application")
 	flags.IntVar(&f.PerNamespace, "accounts-per-namespace", accountsecret.DefaultLimits.PerNamespace, "maximum number of account Secrets per namespace")
 }

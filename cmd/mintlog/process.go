@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/version"
 	"github.com/mintlog/mintlog/internal/watchprobe"
 )
@@ -49,9 +50,9 @@ func (p runtime) close() (err error) {
 // A part runs until ctx is done, drains, and returns nil, or the error that ended it.
 type part func(ctx context.Context) error
 
-// A flagGroup has flags that belong together. If one can be wrong beside another it has validate() error, which is asked
+// A flagGroup has flags that belong together. If one can be wrong beside another it has Validate() error, which is asked
 // before anything is opened.
-type flagGroup interface{ bind(*pflag.FlagSet) }
+type flagGroup interface{ Bind(*pflag.FlagSet) }
 
 // running has a command run the parts that compose makes until it is told to stop or one of them fails; then all of them
 // drain.
@@ -59,15 +60,15 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 	var level slog.Level
 	metrics, leader := ":9404", defaultLeaderFlags
 	c.Flags().TextVar(&level, "log-level", slog.LevelInfo, "debug, info, warn or error; passwords are never logged")
-	c.Flags().Var(text{&metrics, isAddress}, "metrics-address", "HTTP address for /metrics and /healthz; empty disables them")
+	c.Flags().Var(cli.Text{Value: &metrics, Check: cli.IsAddress}, "metrics-address", "HTTP address for /metrics and /healthz; empty disables them")
 	for _, g := range groups {
-		g.bind(c.Flags())
+		g.Bind(c.Flags())
 	}
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
-		err = leader.validate()
+		err = leader.Validate()
 		for _, g := range groups {
-			if g, ok := g.(interface{ validate() error }); ok {
-				err = errors.Join(err, g.validate())
+			if g, ok := g.(interface{ Validate() error }); ok {
+				err = errors.Join(err, g.Validate())
 			}
 		}
 		if err != nil {
@@ -97,7 +98,7 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 		return p.run(ctx, parts)
 	}
 	bindDeprecatedComponentFlags(c, &leader, groups)
-	return noArguments(c)
+	return cli.NoArguments(c)
 }
 
 func (p runtime) run(ctx context.Context, parts []part) error {
@@ -137,10 +138,4 @@ func (p runtime) serve(what, flag, address string, handler http.Handler) part {
 		}
 		return nil
 	}
-}
-
-// noArguments is a command that takes flags alone.
-func noArguments(c *cobra.Command) *cobra.Command {
-	c.Args = cobra.NoArgs
-	return c
 }

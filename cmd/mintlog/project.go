@@ -6,10 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/mint/policyprobe"
 	"github.com/mintlog/mintlog/projector"
-	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -19,26 +22,20 @@ type projectFlags struct {
 	workers int
 }
 
-func (f *projectFlags) bind(flags *pflag.FlagSet) {
-	flags.StringSliceVar(&f.own, "own-user", ownUsers("mintlog"), "usernames of mintlog's components; a Secret write by anyone else is reported as a direct write")
+func (f *projectFlags) Bind(flags *pflag.FlagSet) {
+	flags.StringSliceVar(&f.own, "own-user", connect.OwnUsers("mintlog"), "usernames of mintlog's components; a Secret write by anyone else is reported as a direct write")
 	f.bindDeprecated(flags)
 }
 
-// ownUsers are mintlog's parts as the audit log names them, unless the chart was told otherwise.
-func ownUsers(namespace string) []string {
-	account := attribution.NamespacePrefix(namespace)
-	return []string{account + "mint", account + "accounts", account + "projector"}
-}
-
-func (f *projectFlags) validate() error {
+func (f *projectFlags) Validate() error {
 	return errors.Join(
-		unless(len(f.own) > 0, "--own-user must not be empty: every mint would be reported as a direct write"),
-		unless(f.workers > 0, "--projector-workers must be at least 1"),
+		cli.Unless(len(f.own) > 0, "--own-user must not be empty: every mint would be reported as a direct write"),
+		cli.Unless(f.workers > 0, "--projector-workers must be at least 1"),
 	)
 }
 
 func projectCommand() *cobra.Command {
-	kubernetes, where, house, project := &clusterFlags{}, &natsFlags{}, &houseFlags{}, &projectFlags{}
+	kubernetes, where, house, project := &connect.ClusterFlags{}, &natsFlags{}, &houseFlags{}, &projectFlags{}
 	return running(&cobra.Command{
 		Use:   "project",
 		Short: "Write the history on each account Secret",
@@ -55,14 +52,21 @@ ledger, and writes the resulting history to the account Secret. It requires
 	}, kubernetes, where, house, project)
 }
 
-func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kubernetes *clusterFlags) ([]part, error) {
-	c, err := kubernetes.connect("projector")
+func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kubernetes *connect.ClusterFlags) ([]part, error) {
+	c, err := kubernetes.Connect("projector")
 	if err != nil {
 		return nil, err
 	}
-	loop := projector.New(projector.Options{Stream: s, Client: c.client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.log.With("part", "projector"), Registerer: p.registry})
+	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.log.With("part", "projector"), Registerer: p.registry})
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
-		recordSeals(p, s, c.client.CoreV1().ConfigMaps(house.namespace), loop.Refold),
+		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold),
 	}, nil
+}
+
+// recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error) part {
+	recorder := &seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.log}
+	recorder.Register(p.registry)
+	return recorder.Run
 }

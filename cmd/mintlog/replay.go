@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest/replay"
 	"github.com/mintlog/mintlog/store/archive"
@@ -21,9 +22,9 @@ import (
 // replayFlags say what is replayed, whence and whereto.
 type replayFlags struct {
 	where         streamFlags
-	from          archiveFlags
-	keys          keyFlags
-	since, until  moment
+	from          connect.ArchiveFlags
+	keys          connect.KeyFlags
+	since, until  cli.TimeFlag
 	nothingBefore bool
 	silence       time.Duration
 	deprecated    deprecatedReplayFlags
@@ -51,30 +52,30 @@ exit status is 1 if any event in the range was not replayed.`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr()) },
 	}
 	flags := c.Flags()
-	f.where.bind(flags)
+	f.where.Bind(flags)
 	f.where.bindState(flags)
-	f.from.bind(flags)
-	bindRange(flags, &f.since, &f.until)
-	flags.Var(&f.keys.public, "public-key", "public signing keys; if given, unsigned rows that contradict signed ones are skipped")
+	f.from.Bind(flags)
+	cli.BindRange(flags, &f.since, &f.until)
+	flags.Var(&f.keys.Public, "public-key", "public signing keys; if given, unsigned rows that contradict signed ones are skipped")
 	flags.BoolVar(&f.nothingBefore, "nothing-before", false, "treat gaps with an unknown start as starting at --since")
-	flags.Var(span{&f.silence, time.Second}, "silence", "longest pause in the other pipeline's events that still covers a gap; raise it for quiet clusters")
-	f.deprecated.bind(flags)
-	return noArguments(c)
+	flags.Var(cli.Duration{Value: &f.silence, Least: time.Second}, "silence", "longest pause in the other pipeline's events that still covers a gap; raise it for quiet clusters")
+	f.deprecated.Bind(flags)
+	return cli.NoArguments(c)
 }
 
 func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err error) {
 	r := &replay.Replay{Embedded: f.where.url == "", NothingBefore: f.nothingBefore, Silence: f.silence}
-	if r.Query, err = between(f.since, cmp.Or(f.until, "now"), time.Now()); err != nil {
+	if r.Query.Start, r.Query.End, err = cli.Between(f.since, cmp.Or(f.until, "now"), time.Now()); err != nil {
 		return err
 	}
 	r.Query.Namespace = f.deprecated.namespace
-	named := f.from.flags.Changed("cluster") && f.from.cluster != ""
-	f.from.cluster = cmp.Or(f.from.cluster, archive.DefaultCluster)
-	archived, err := f.from.open()
-	if err := errors.Join(err, f.where.validate()); err != nil {
+	named := f.from.Flags.Changed("cluster") && f.from.Cluster != ""
+	f.from.Cluster = cmp.Or(f.from.Cluster, archive.DefaultCluster)
+	archived, err := f.from.Open()
+	if err := errors.Join(err, f.where.Validate()); err != nil {
 		return err
 	}
-	r.Archive = archived.WithKeys(f.keys.public)
+	r.Archive = archived.WithKeys(f.keys.Public)
 	p := newRuntime(f.deprecated.logLevel)
 	defer func() { err = errors.Join(err, p.close()) }()
 	if r.Stream, err = f.where.use(ctx, p); err != nil {
@@ -135,7 +136,7 @@ func suggestClusters(ctx context.Context, archived *archive.Archive, q archive.Q
 }
 
 func printReplay(out io.Writer, q archive.Query, result replay.Result) {
-	fmt.Fprintf(out, "replayed %d events from %s until %s\n", result.Published, utc(q.Start), utc(q.End))
+	fmt.Fprintf(out, "replayed %d events from %s until %s\n", result.Published, cli.UTC(q.Start), cli.UTC(q.End))
 	if result.Refused > 0 {
 		fmt.Fprintf(out, "skipped %d denied requests and dry runs, which change no history\n", result.Refused)
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/x509roots/fallback/bundle"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 // installRoots sets the CAs that TLS clients trust: the system's or, in the image, which has none, the built-in public
@@ -62,5 +64,5 @@ func addCAs(roots *x509.CertPool, directory string) error {
 		}
 		found = roots.AppendCertsFromPEM(text) || found
 	}
-	return unless(found, directory+" must contain a PEM certificate")
+	return cli.Unless(found, directory+" must contain a PEM certificate")
 }

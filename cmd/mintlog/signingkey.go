@@ -11,10 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/util/retry"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 )
 
 func signingKeyCommand() *cobra.Command {
-	var from clusterFlags
+	var from connect.ClusterFlags
 	var namespace, name string
 	c := &cobra.Command{
 		Use:   "signing-key",
@@ -23,13 +26,13 @@ func signingKeyCommand() *cobra.Command {
 in an existing Secret. It never replaces a key.`,
 		Example: "  mintlog signing-key --namespace mintlog --secret mintlog-archive-key",
 		RunE: func(c *cobra.Command, _ []string) error {
-			cluster, err := from.connect("signing-key")
+			cluster, err := from.Connect("signing-key")
 			if err != nil {
 				return err
 			}
 			var result string
 			if err := retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
-				result, err = ensureSigningKey(c.Context(), cluster.client.CoreV1().Secrets(namespace), name)
+				result, err = ensureSigningKey(c.Context(), cluster.Client.CoreV1().Secrets(namespace), name)
 				return err
 			}); err != nil {
 				return fmt.Errorf("store the signing key in Secret %s/%s: %w", namespace, name, err)
@@ -38,10 +41,10 @@ in an existing Secret. It never replaces a key.`,
 			return err
 		},
 	}
-	from.bind(c.Flags())
+	from.Bind(c.Flags())
 	c.Flags().StringVar(&namespace, "namespace", "mintlog", "namespace of the Secret")
 	c.Flags().StringVar(&name, "secret", "mintlog-archive-key", "name of the Secret")
-	return noArguments(c)
+	return cli.NoArguments(c)
 }
 
 // ensureSigningKey writes conditionally, so that concurrent runs agree on one key.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -26,11 +27,11 @@ type natsFlags struct {
 	deprecated              deprecatedStreamFlags
 }
 
-func (f *natsFlags) bind(flags *pflag.FlagSet) {
+func (f *natsFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "nats", "", "URL of an external NATS with JetStream and sync_interval: always")
-	flags.Var(text{&f.credentials, isFile}, "nats-credentials", "credentials file for --nats")
-	flags.Var(text{&f.nkey, isFile}, "nats-nkey-file", "nkey seed file for --nats, instead of --nats-credentials")
-	flags.Var(text{&f.domain, stream.CheckDomain}, "nats-domain", "JetStream domain, if --nats is a leaf node")
+	flags.Var(cli.Text{Value: &f.credentials, Check: cli.IsFile}, "nats-credentials", "credentials file for --nats")
+	flags.Var(cli.Text{Value: &f.nkey, Check: cli.IsFile}, "nats-nkey-file", "nkey seed file for --nats, instead of --nats-credentials")
+	flags.Var(cli.Text{Value: &f.domain, Check: stream.CheckDomain}, "nats-domain", "JetStream domain, if --nats is a leaf node")
 }
 
 func (f *natsFlags) bindSizes(flags *pflag.FlagSet) {
@@ -39,8 +40,8 @@ func (f *natsFlags) bindSizes(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.evidenceBytes, "evidence-max-bytes", stream.DefaultEvidenceBytes, "size limit of the evidence bucket; when it is full, later events no longer correct histories")
 }
 
-// validate shows nothing of the URL: a password may stand in it.
-func (f *natsFlags) validate() error {
+// Validate shows nothing of the URL: a password may stand in it.
+func (f *natsFlags) Validate() error {
 	for one := range strings.SplitSeq(f.url, ",") {
 		u, err := url.Parse(strings.TrimSpace(one))
 		if f.url != "" && (err != nil || u.Host == "" || !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme)) {
@@ -48,10 +49,10 @@ func (f *natsFlags) validate() error {
 		}
 	}
 	return errors.Join(
-		unless(f.nkey == "" || f.credentials == "", "--nats-nkey-file and --nats-credentials are mutually exclusive"),
-		unless(f.url != "" || f.domain == "", "--nats-domain requires --nats"),
-		unless(f.url != "" || !f.deprecated.existing, "--nats-existing requires --nats"),
-		unless(f.replicas <= 5, "--nats-replicas: must be at most 5"),
+		cli.Unless(f.nkey == "" || f.credentials == "", "--nats-nkey-file and --nats-credentials are mutually exclusive"),
+		cli.Unless(f.url != "" || f.domain == "", "--nats-domain requires --nats"),
+		cli.Unless(f.url != "" || !f.deprecated.existing, "--nats-existing requires --nats"),
+		cli.Unless(f.replicas <= 5, "--nats-replicas: must be at most 5"),
 	)
 }
 
@@ -83,8 +84,8 @@ type streamFlags struct {
 	state string // empty: nothing is embedded
 }
 
-func (f *streamFlags) bind(flags *pflag.FlagSet) {
-	f.natsFlags.bind(flags)
+func (f *streamFlags) Bind(flags *pflag.FlagSet) {
+	f.natsFlags.Bind(flags)
 	f.bindSizes(flags)
 }
 
@@ -92,8 +93,8 @@ const defaultState = "/var/lib/mintlog"
 
 func (f *streamFlags) bindState(flags *pflag.FlagSet) {
 	f.state = defaultState
-	flags.Var(text{&f.state, isFolder}, "state", "directory for the embedded stream and the ingest checkpoint")
-	f.deprecated.bind(flags)
+	flags.Var(cli.Text{Value: &f.state, Check: cli.IsFolder}, "state", "directory for the embedded stream and the ingest checkpoint")
+	f.deprecated.Bind(flags)
 }
 
 func (f *streamFlags) directory() string { return filepath.Join(f.state, "stream") }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/internal/verification"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/projector/seals"
@@ -19,11 +21,11 @@ import (
 
 // verifyFlags say what is checked, and against what.
 type verifyFlags struct {
-	archive        archiveFlags
-	kubernetes     clusterFlags
-	keys           keyFlags
+	archive        connect.ArchiveFlags
+	kubernetes     connect.ClusterFlags
+	keys           connect.KeyFlags
 	export         string
-	since          moment
+	since          cli.TimeFlag
 	repair, strict bool
 	output         string
 }
@@ -50,15 +52,15 @@ nothing is signed, or if rows are signed by an unknown or revoked key. With
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	flags := c.Flags()
-	f.archive.bind(flags)
-	f.kubernetes.bindPerson(flags)
-	f.keys.bind(flags)
-	bindOutput(flags, &f.output)
+	f.archive.Bind(flags)
+	f.kubernetes.BindPerson(flags)
+	f.keys.Bind(flags)
+	cli.BindOutput(flags, &f.output)
 	flags.StringVar(&f.export, "export", "", "check this file of exported rows instead of VictoriaLogs; may be compressed; - reads standard input")
 	flags.Var(&f.since, "since", "time from which the archive must be complete; a date means that UTC day; default: the retention of VictoriaLogs, or the oldest row")
 	flags.BoolVar(&f.repair, "repair", false, "have the projector rewrite the histories that differ")
 	flags.BoolVar(&f.strict, "strict", false, "also exit with status 1 if anything could not be verified")
-	return noArguments(c)
+	return cli.NoArguments(c)
 }
 
 func (f *verifyFlags) run(c *cobra.Command) (err error) {
@@ -69,10 +71,10 @@ func (f *verifyFlags) run(c *cobra.Command) (err error) {
 	defer stop()
 	progress := verification.Progress(say)
 	var report *verify.Report
-	var mintlog *installation
+	var mintlog *connect.Installation
 	if f.export != "" {
 		report, err = f.verifyExport(c.InOrStdin(), progress)
-	} else if mintlog, err = f.kubernetes.findInstallation(c.Context(), "verify"); err == nil {
+	} else if mintlog, err = f.kubernetes.FindInstallation(c.Context(), "verify"); err == nil {
 		say("reading the account Secrets")
 		report, err = f.verifyCluster(c.Context(), mintlog, progress)
 	}
@@ -91,24 +93,24 @@ func (f *verifyFlags) run(c *cobra.Command) (err error) {
 	return errors.Join(err, verification.Failure(report, f.strict))
 }
 
-func (f *verifyFlags) verifyCluster(ctx context.Context, mintlog *installation, progress func(string, int)) (report *verify.Report, err error) {
+func (f *verifyFlags) verifyCluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (report *verify.Report, err error) {
 	now := time.Now()
-	o := verify.Options{Secrets: mintlog.accountSecrets, OwnUsers: ownUsers(mintlog.namespace), Since: verification.CompleteFrom(f.since.from(now), now), Now: now, Progress: progress}
-	if told := mintlog.told["--own-user"]; told != "" {
+	o := verify.Options{Secrets: mintlog.AccountSecrets, OwnUsers: connect.OwnUsers(mintlog.Namespace), Since: verification.CompleteFrom(f.since.Time(now), now), Now: now, Progress: progress}
+	if told := mintlog.Told["--own-user"]; told != "" {
 		o.OwnUsers = strings.Split(told, ",")
 	}
-	o.Deadline, _ = time.ParseDuration(mintlog.told["--attribution-deadline"]) // 0 if it is not set
-	if o.Archive, err = f.archive.openOf(mintlog); err != nil {
+	o.Deadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
+	if o.Archive, err = f.archive.OpenOf(mintlog); err != nil {
 		return nil, err
 	}
-	if o.Record, err = f.keys.load(ctx, mintlog); err != nil {
+	if o.Record, err = f.keys.Load(ctx, mintlog); err != nil {
 		return nil, err
 	}
 	return verify.Cluster(ctx, o)
 }
 
-func repairHistories(ctx context.Context, mintlog *installation, accounts []string, out io.Writer, confirm bool) error {
-	err := seals.Repair(ctx, mintlog.client.CoreV1().ConfigMaps(mintlog.namespace), accounts)
+func repairHistories(ctx context.Context, mintlog *connect.Installation, accounts []string, out io.Writer, confirm bool) error {
+	err := seals.Repair(ctx, mintlog.Client.CoreV1().ConfigMaps(mintlog.Namespace), accounts)
 	if err == nil && confirm {
 		fmt.Fprintf(out, "The projector rebuilt %d histories. Run mintlog verify again to check them.\n", len(accounts))
 	}
@@ -116,11 +118,11 @@ func repairHistories(ctx context.Context, mintlog *installation, accounts []stri
 }
 
 func (f *verifyFlags) verifyExport(stdin io.Reader, progress func(string, int)) (*verify.Report, error) {
-	if len(f.keys.public) == 0 {
+	if len(f.keys.Public) == 0 {
 		return nil, errors.New("--public-key is required with --export")
 	}
 	now := time.Now()
-	return verification.Export(f.export, stdin, f.archive.cluster, archive.VerifyOptions{
-		Keys: f.keys.public, Revoked: f.keys.revoked, Kept: verification.CompleteFrom(f.since.from(now), now), Now: now, Tell: progress,
+	return verification.Export(f.export, stdin, f.archive.Cluster, archive.VerifyOptions{
+		Keys: f.keys.Public, Revoked: f.keys.Revoked, Kept: verification.CompleteFrom(f.since.Time(now), now), Now: now, Tell: progress,
 	})
 }

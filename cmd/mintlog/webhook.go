@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/webhook"
 	"github.com/mintlog/mintlog/store/stream"
@@ -25,25 +26,25 @@ type webhookFlags struct {
 	deprecated        deprecatedWebhookFlags
 }
 
-func (f *webhookFlags) bind(flags *pflag.FlagSet) {
+func (f *webhookFlags) Bind(flags *pflag.FlagSet) {
 	f.address, f.setAside = ":9443", "/var/lib/mintlog/set-aside"
-	flags.Var(text{&f.address, isAddress}, f.prefix+"address", "address to listen on for audit events")
-	flags.Var(text{&f.certFile, isFile}, f.prefix+"tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
-	flags.Var(text{&f.keyFile, isFile}, f.prefix+"tls-private-key-file", "key of the serving certificate, PEM")
-	flags.Var(text{&f.clientCAFile, isFile}, f.prefix+"client-ca-file", "CA of the senders' certificates, PEM; use a CA that signs nothing else")
+	flags.Var(cli.Text{Value: &f.address, Check: cli.IsAddress}, f.prefix+"address", "address to listen on for audit events")
+	flags.Var(cli.Text{Value: &f.certFile, Check: cli.IsFile}, f.prefix+"tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
+	flags.Var(cli.Text{Value: &f.keyFile, Check: cli.IsFile}, f.prefix+"tls-private-key-file", "key of the serving certificate, PEM")
+	flags.Var(cli.Text{Value: &f.clientCAFile, Check: cli.IsFile}, f.prefix+"client-ca-file", "CA of the senders' certificates, PEM; use a CA that signs nothing else")
 	flags.StringArrayVar(&f.clientNames, f.prefix+"client-name", nil, "allowed common name of a sender's certificate; repeatable; default: any that the CA signed")
-	flags.Var(text{&f.setAside, isFolder}, f.prefix+"set-aside", "directory for the newest 64 MiB of unreadable events, which can include request bodies")
+	flags.Var(cli.Text{Value: &f.setAside, Check: cli.IsFolder}, f.prefix+"set-aside", "directory for the newest 64 MiB of unreadable events, which can include request bodies")
 	bindLogFormat(flags, &f.format, f.prefix+"format", "envelope of the posted records", envelope.WebhookFormats())
-	f.deprecated.bind(flags, f.prefix)
+	f.deprecated.Bind(flags, f.prefix)
 }
 
-func (f *webhookFlags) validate() error {
+func (f *webhookFlags) Validate() error {
 	flag := "--" + f.prefix
 	return errors.Join(
-		unless(f.clientCAFile != "", flag+"client-ca-file is required: without it anyone could forge audit events"),
-		unless(!slices.Contains(f.clientNames, ""), flag+"client-name must not be empty"),
-		unless(f.certFile != "" && f.keyFile != "", flag+"tls-cert-file and "+flag+"tls-private-key-file are required: events are sent over TLS"),
-		f.deprecated.validate(f.prefix),
+		cli.Unless(f.clientCAFile != "", flag+"client-ca-file is required: without it anyone could forge audit events"),
+		cli.Unless(!slices.Contains(f.clientNames, ""), flag+"client-name must not be empty"),
+		cli.Unless(f.certFile != "" && f.keyFile != "", flag+"tls-cert-file and "+flag+"tls-private-key-file are required: events are sent over TLS"),
+		f.deprecated.Validate(f.prefix),
 	)
 }
 

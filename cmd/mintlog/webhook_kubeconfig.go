@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/webhook"
 )
 
@@ -52,7 +53,7 @@ their paths on the kube-apiserver's host.`,
 	flags.StringVar(&k.certificate, "client-certificate", "", "client certificate of the kube-apiserver, PEM")
 	flags.StringVar(&k.key, "client-key", "", "key of the client certificate, PEM")
 	flags.BoolVar(&k.embed, "embed", false, "embed the three files instead of their paths; default: if they exist on this machine")
-	return noArguments(c)
+	return cli.NoArguments(c)
 }
 
 func (k *webhookKubeconfig) print(c *cobra.Command) error {

@@ -31,7 +31,7 @@ type accountReader struct {
 }
 
 func (s *whoArchive) ReadAccounts(ctx context.Context, list bool) who.Accounts {
-	r := &accountReader{search: s, read: map[[2]string]*v1alpha1.Credential{}, forbidden: map[string]bool{}, done: s.mintlog.cluster == nil}
+	r := &accountReader{search: s, read: map[[2]string]*v1alpha1.Credential{}, forbidden: map[string]bool{}, done: s.mintlog.Cluster == nil}
 	if list && !r.done {
 		r.list(ctx)
 	}
@@ -46,7 +46,7 @@ func (r *accountReader) list(ctx context.Context) {
 		}
 		return
 	}
-	items, omitted, err := s.mintlog.credentials(ctx, s.Namespace, s.Credential)
+	items, omitted, err := s.mintlog.Credentials(ctx, s.Namespace, s.Credential)
 	if r.done = !apierrors.IsForbidden(err); err == nil && len(omitted) > 0 {
 		err = errors.New(strings.Join(omitted, "; "))
 	}
@@ -67,7 +67,7 @@ func (r *accountReader) get(ctx context.Context, namespace, name string) *v1alph
 	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(name)) > 0 {
 		return nil // clients choose the names in their requests
 	}
-	c, err := r.search.mintlog.credential(ctx, namespace, name)
+	c, err := r.search.mintlog.Credential(ctx, namespace, name)
 	switch {
 	case apierrors.IsForbidden(err):
 		r.forbidden[namespace] = true

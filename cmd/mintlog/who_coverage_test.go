@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
@@ -42,7 +43,7 @@ func hourlyLog(verb string, first, last int) (text string) {
 }
 
 func TestWhoLogCoverage(t *testing.T) {
-	hour := func(n int) string { return utc(savedLogStart.Add(time.Duration(n) * time.Hour)) }
+	hour := func(n int) string { return cli.UTC(savedLogStart.Add(time.Duration(n) * time.Hour)) }
 	span := func(from, until int) string { return "Not covered: " + hour(from) + " to " + hour(until) + ": " }
 	var aks string
 	for line := range strings.Lines(hourlyLog("patch", 0, 0) + hourlyLog("watch", 1, 1)) {
@@ -118,7 +119,7 @@ func TestWhoArchiveCoverageWithoutACluster(t *testing.T) {
 	server, now := victorialogs.Start(t, "-retentionPeriod=7d").URL, time.Now()
 	oldest := mintBy("root", now.Add(-6*24*time.Hour), 1)
 	importSigned(t, server, oldest, auditlog.Received(mintBy("ivan", now.Add(-time.Hour), 2)))
-	begins := fmt.Sprintf("(?m)^Not covered: \\S+ to %s: the archive has no earlier rows", utc(oldest.RequestReceivedTimestamp.Add(time.Second)))
+	begins := fmt.Sprintf("(?m)^Not covered: \\S+ to %s: the archive has no earlier rows", cli.UTC(oldest.RequestReceivedTimestamp.Add(time.Second)))
 	for _, subject := range []string{"--by jane", "--kms", "secret/db"} {
 		out, notes, err := runWho(t, subject+" --since 30d -o json --victorialogs "+server)
 		require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -25,42 +26,42 @@ func whoCommand() *cobra.Command { return who.Command(&whoArchive{}) }
 // whoArchive connects the who command to VictoriaLogs and Kubernetes.
 type whoArchive struct {
 	*who.Search
-	archive    archiveFlags
-	kubernetes clusterFlags
-	keys       keyFlags
+	archive    connect.ArchiveFlags
+	kubernetes connect.ClusterFlags
+	keys       connect.KeyFlags
 
 	archived *archive.Archive
-	mintlog  *installation
+	mintlog  *connect.Installation
 	record   seals.Record
 }
 
 func (s *whoArchive) Bind(flags *pflag.FlagSet) {
-	s.archive.bind(flags)
-	s.kubernetes.bindPerson(flags)
-	s.keys.bind(flags)
+	s.archive.Bind(flags)
+	s.kubernetes.BindPerson(flags)
+	s.keys.Bind(flags)
 }
 
 // Connect opens the archive and reads the installation's settings, keys and gaps. Kubernetes is optional.
 func (s *whoArchive) Connect(ctx context.Context, search *who.Search) (err error) {
 	s.Search = search
 	var unreachable error
-	s.mintlog, unreachable = s.kubernetes.findInstallation(ctx, "who")
-	if s.archive.url == "" {
+	s.mintlog, unreachable = s.kubernetes.FindInstallation(ctx, "who")
+	if s.archive.URL == "" {
 		return fmt.Errorf("--victorialogs or --log is required. To reach VictoriaLogs from this machine:\n  %s%s &\n  export MINTLOG_VICTORIALOGS=http://127.0.0.1:9428",
-			s.mintlog.forward(), s.kubernetes.arguments())
+			s.mintlog.Forward(), s.kubernetes.Arguments())
 	}
 	if apierrors.IsForbidden(unreachable) { // a tenant may still read credentials
-		s.mintlog.cluster, unreachable = s.kubernetes.connect("who")
+		s.mintlog.Cluster, unreachable = s.kubernetes.Connect("who")
 		s.Warn("Cannot read mintlog's APIService, so mintlog is assumed to run in the namespace mintlog.")
 	}
-	if s.archived, err = s.archive.openOf(s.mintlog); err != nil || !s.archivedByMintlog() {
+	if s.archived, err = s.archive.OpenOf(s.mintlog); err != nil || !s.archivedByMintlog() {
 		return err
 	}
-	s.OwnNamespace = s.mintlog.namespace
-	if told := s.mintlog.told["--own-user"]; told != "" && len(s.OwnUsers) == 0 {
+	s.OwnNamespace = s.mintlog.Namespace
+	if told := s.mintlog.Told["--own-user"]; told != "" && len(s.OwnUsers) == 0 {
 		s.OwnUsers = strings.Split(told, ",")
 	}
-	if deadline, err := time.ParseDuration(s.mintlog.told["--attribution-deadline"]); err == nil && !s.Flags.Changed("attribution-deadline") {
+	if deadline, err := time.ParseDuration(s.mintlog.Told["--attribution-deadline"]); err == nil && !s.Flags.Changed("attribution-deadline") {
 		s.Deadline = deadline
 	}
 	if unreachable != nil {
@@ -77,14 +78,14 @@ func (s *whoArchive) archivedByMintlog() bool {
 
 // Refresh reads the mintlog-seals ConfigMap. After a failure it keeps what it has read before.
 func (s *whoArchive) Refresh(ctx context.Context) {
-	record, err := s.keys.load(ctx, s.mintlog)
+	record, err := s.keys.Load(ctx, s.mintlog)
 	if err == nil || len(s.record.Keys) == 0 {
 		s.record = *record
 	}
 	if err == nil && !record.HasGaps {
 		err = errors.New("the projector has not written it")
 	}
-	if err != nil && s.mintlog.cluster != nil {
+	if err != nil && s.mintlog.Cluster != nil {
 		s.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps and removed batches are unknown", err)
 	}
 }

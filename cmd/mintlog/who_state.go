@@ -17,13 +17,13 @@ import (
 
 // State describes the credential's current password, and what to do about it.
 func (s *whoArchive) State(ctx context.Context, namespace string, request *crosscheck.Row) string {
-	if s.mintlog.cluster == nil {
+	if s.mintlog.Cluster == nil {
 		return ""
 	}
-	c, err := s.mintlog.credential(ctx, namespace, s.Credential)
+	c, err := s.mintlog.Credential(ctx, namespace, s.Credential)
 	switch {
 	case err != nil:
-		return "unknown, because the credential cannot be read: " + shown(err)
+		return "unknown, because the credential cannot be read: " + cli.ErrorText(err)
 	case c == nil:
 		return fmt.Sprintf("there is no %s in %s.", printable.Word(s.Credential), printable.Word(namespace))
 	}

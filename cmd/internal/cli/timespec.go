@@ -185,3 +185,6 @@ func layoutsWithDate() []string {
 	}
 	return layouts
 }
+
+// UTC is a time as messages about logs have it, which flags take back.
+func UTC(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -1,4 +1,4 @@
-package main
+package connect
 
 import (
 	"cmp"
@@ -25,44 +25,44 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// clusterFlags say which Kubernetes to talk to, and as whom, as kubectl's do.
-type clusterFlags struct {
-	kubeconfig, context string
+// ClusterFlags say which Kubernetes to talk to, and as whom, as kubectl's do.
+type ClusterFlags struct {
+	Kubeconfig, context string
 	person              bool                 // whose own kubeconfig is taken where none is given
 	identities          enrolment.Identities // from deprecated flags
 	flags               *pflag.FlagSet
 }
 
-// bind adds the flag of a part, which has an identity of its own.
-func (f *clusterFlags) bind(flags *pflag.FlagSet) {
-	flags.Var(text{&f.kubeconfig, isFile}, "kubeconfig", "path to a kubeconfig file; default: the pod's ServiceAccount")
+// Bind adds the flag of a part, which has an identity of its own.
+func (f *ClusterFlags) Bind(flags *pflag.FlagSet) {
+	flags.Var(cli.Text{Value: &f.Kubeconfig, Check: cli.IsFile}, "kubeconfig", "path to a kubeconfig file; default: the pod's ServiceAccount")
 }
 
-// bindPerson adds those of a command that has the rights of whoever runs it.
-func (f *clusterFlags) bindPerson(flags *pflag.FlagSet) {
+// BindPerson adds those of a command that has the rights of whoever runs it.
+func (f *ClusterFlags) BindPerson(flags *pflag.FlagSet) {
 	f.person, f.flags = true, flags
-	flags.StringVar(&f.kubeconfig, "kubeconfig", "", "path to the kubeconfig file; default: $KUBECONFIG, or ~/.kube/config")
+	flags.StringVar(&f.Kubeconfig, "kubeconfig", "", "path to the kubeconfig file; default: $KUBECONFIG, or ~/.kube/config")
 	flags.StringVar(&f.context, "context", "", "kubeconfig context to use")
 }
 
-// arguments repeats --context and --kubeconfig for a suggested command, each preceded by a space.
-func (f *clusterFlags) arguments() string { return cli.ClusterArguments(f.flags) }
+// Arguments repeats --context and --kubeconfig for a suggested command, each preceded by a space.
+func (f *ClusterFlags) Arguments() string { return cli.ClusterArguments(f.flags) }
 
-// A cluster is Kubernetes as somebody may use it.
-type cluster struct {
-	config  *rest.Config
-	client  kubernetes.Interface // of built-in types, in their binary form
-	objects dynamic.Interface
+// A Cluster is Kubernetes as somebody may use it.
+type Cluster struct {
+	Config  *rest.Config
+	Client  kubernetes.Interface // of built-in types, in their binary form
+	Objects dynamic.Interface
 }
 
-// connect makes the clients, of which the audit log has the name. Requests are not throttled here: a mint must not wait
+// Connect makes the clients, of which the audit log has the name. Requests are not throttled here: a mint must not wait
 // behind others, and kube-apiserver has priority and fairness of its own.
-func (f *clusterFlags) connect(name string) (*cluster, error) {
+func (f *ClusterFlags) Connect(name string) (*Cluster, error) {
 	rules := &clientcmd.ClientConfigLoadingRules{} // of a part: its file, or its ServiceAccount
 	if f.person {
 		rules = clientcmd.NewDefaultClientConfigLoadingRules()
 	}
-	rules.ExplicitPath = f.kubeconfig
+	rules.ExplicitPath = f.Kubeconfig
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: f.context}).ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
 		return nil, errors.New("no cluster is configured: give --kubeconfig or set KUBECONFIG")
@@ -81,14 +81,14 @@ func (f *clusterFlags) connect(name string) (*cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--kubeconfig: %w", err)
 	}
-	return &cluster{config, client, objects}, nil
+	return &Cluster{config, client, objects}, nil
 }
 
-// list is all of a resource, sorted by namespace and name.
-func (c *cluster) list(ctx context.Context, resource schema.GroupVersionResource, selector string) ([]*unstructured.Unstructured, error) {
+// List is all of a resource, sorted by namespace and name.
+func (c *Cluster) List(ctx context.Context, resource schema.GroupVersionResource, selector string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
 	err := pager.New(func(ctx context.Context, o metav1.ListOptions) (apiruntime.Object, error) {
-		return c.objects.Resource(resource).List(ctx, o)
+		return c.Objects.Resource(resource).List(ctx, o)
 	}).EachListItem(ctx, metav1.ListOptions{LabelSelector: selector}, func(o apiruntime.Object) error {
 		all = append(all, o.(*unstructured.Unstructured))
 		return nil
@@ -102,10 +102,10 @@ func (c *cluster) list(ctx context.Context, resource schema.GroupVersionResource
 	return all, nil
 }
 
-// accountSecrets gives all account Secrets, a page at a time.
-func (c *cluster) accountSecrets(ctx context.Context, handle func(*corev1.Secret)) error {
+// AccountSecrets gives all account Secrets, a page at a time.
+func (c *Cluster) AccountSecrets(ctx context.Context, handle func(*corev1.Secret)) error {
 	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (apiruntime.Object, error) {
-		return c.client.CoreV1().Secrets(metav1.NamespaceAll).List(ctx, o)
+		return c.Client.CoreV1().Secrets(metav1.NamespaceAll).List(ctx, o)
 	})
 	pages.PageBufferSize = 1 // the default holds 5,000 Secrets
 	err := pages.EachListItem(ctx, metav1.ListOptions{LabelSelector: event.AccountLabel + "=true"}, func(o apiruntime.Object) error {

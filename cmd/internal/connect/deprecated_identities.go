@@ -1,4 +1,4 @@
-package main
+package connect
 
 import (
 	"cmp"
@@ -10,25 +10,26 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
-// bindDeprecatedIdentities adds the flags with which release 0.1.0 was told mintlog's namespace and ServiceAccounts.
-func (f *clusterFlags) bindDeprecatedIdentities(flags *pflag.FlagSet) {
-	add := func(value text, name, usage string) {
+// BindDeprecatedIdentities adds the flags with which release 0.1.0 was told mintlog's namespace and ServiceAccounts.
+func (f *ClusterFlags) BindDeprecatedIdentities(flags *pflag.FlagSet) {
+	add := func(value cli.Text, name, usage string) {
 		flags.Var(value, name, usage)
 		_ = flags.MarkDeprecated(name, "the value is read from the cluster")
 	}
-	add(text{&f.identities.Namespace, isNamespace}, "namespace", "namespace that mintlog runs in")
-	add(text{&f.identities.Mint, isServiceAccount}, "mint-service-account", "ServiceAccount of the mint server")
-	add(text{&f.identities.Accounts, isServiceAccount}, "accounts-service-account", "ServiceAccount of the accounts controller")
-	add(text{&f.identities.Projector, isServiceAccount}, "projector-service-account", "ServiceAccount of the projector")
+	add(cli.Text{Value: &f.identities.Namespace, Check: IsNamespace}, "namespace", "namespace that mintlog runs in")
+	add(cli.Text{Value: &f.identities.Mint, Check: IsServiceAccount}, "mint-service-account", "ServiceAccount of the mint server")
+	add(cli.Text{Value: &f.identities.Accounts, Check: IsServiceAccount}, "accounts-service-account", "ServiceAccount of the accounts controller")
+	add(cli.Text{Value: &f.identities.Projector, Check: IsServiceAccount}, "projector-service-account", "ServiceAccount of the projector")
 }
 
-// findIdentities discovers mintlog's identities and overrides them with the deprecated flags. If any of those is given,
+// FindIdentities discovers mintlog's identities and overrides them with the deprecated flags. If any of those is given,
 // discovery may fail, and the others then have their former defaults.
-func (f *clusterFlags) findIdentities(ctx context.Context, c *cluster) (enrolment.Identities, error) {
-	found, err := enrolment.Find(ctx, c.client)
+func (f *ClusterFlags) FindIdentities(ctx context.Context, c *Cluster) (enrolment.Identities, error) {
+	found, err := enrolment.Find(ctx, c.Client)
 	given := f.identities
 	if given == (enrolment.Identities{}) {
 		return found, err
@@ -41,9 +42,9 @@ func (f *clusterFlags) findIdentities(ctx context.Context, c *cluster) (enrolmen
 	return found, nil
 }
 
-// checkGivenIdentities fails if the deprecated flags select a ServiceAccount that does not exist. Binding it would take
+// CheckGivenIdentities fails if the deprecated flags select a ServiceAccount that does not exist. Binding it would take
 // the namespace away from the real one. Enrolling needs no permission to read ServiceAccounts, so a denial only warns.
-func (f *clusterFlags) checkGivenIdentities(ctx context.Context, e *enrolment.Enroller, warnings io.Writer) error {
+func (f *ClusterFlags) CheckGivenIdentities(ctx context.Context, e *enrolment.Enroller, warnings io.Writer) error {
 	if f.identities == (enrolment.Identities{}) {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"testing"
@@ -13,9 +13,9 @@ func TestAMomentIsATimeADayAClockTimeOrADurationBeforeNow(t *testing.T) {
 	now := time.Date(2026, 3, 31, 12, 0, 0, 0, zone)
 	f := func(text string, want time.Time) {
 		t.Helper()
-		var m moment
+		var m TimeFlag
 		require.NoError(t, m.Set(text))
-		assert.True(t, want.Equal(m.from(now)), "%s is %s", text, m.from(now))
+		assert.True(t, want.Equal(m.Time(now)), "%s is %s", text, m.Time(now))
 		assert.Equal(t, text, m.String())
 	}
 	f("90m", now.Add(-90*time.Minute))
@@ -31,26 +31,26 @@ func TestAMomentIsATimeADayAClockTimeOrADurationBeforeNow(t *testing.T) {
 	f("2026-03-01 14:30", time.Date(2026, 3, 1, 14, 30, 0, 0, zone))
 	f("2026-03-01T12:00:00+02:00", time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC))
 	f("2026-03-01T12:00:00.000001Z", time.Date(2026, 3, 1, 12, 0, 0, 1000, time.UTC))
-	var unset moment
-	assert.True(t, unset.from(now).IsZero())
+	var unset TimeFlag
+	assert.True(t, unset.Time(now).IsZero())
 	for _, wrong := range []string{"", "tomorrow", "30", "2026-13-01", "25:00", "99999999d"} {
-		assert.Error(t, new(moment).Set(wrong), wrong)
+		assert.Error(t, new(TimeFlag).Set(wrong), wrong)
 	}
 }
 
 func TestRangeOfClockTimesMayEndInTheFuture(t *testing.T) {
 	now := time.Date(2026, 3, 31, 1, 43, 0, 0, time.UTC)
-	for given, want := range map[[2]moment]string{
+	for given, want := range map[[2]TimeFlag]string{
 		{"01:00", "03:00"}: "31 01:00 to 31 03:00",
 		{"23:00", "03:00"}: "30 23:00 to 31 03:00",
 		{"23:00", "01:00"}: "30 23:00 to 31 01:00",
 		{"02:00", "03:00"}: "30 02:00 to 30 03:00",
 		{"today", "03:00"}: "31 00:00 to 31 03:00",
 	} {
-		q, err := between(given[0], given[1], now)
+		start, end, err := Between(given[0], given[1], now)
 		require.NoError(t, err)
-		assert.Equal(t, want, q.Start.Format("02 15:04 to ")+q.End.Format("02 15:04"))
+		assert.Equal(t, want, start.Format("02 15:04 to ")+end.Format("02 15:04"))
 	}
-	_, err := between("10m", "01:00", now)
+	_, _, err := Between("10m", "01:00", now)
 	assert.EqualError(t, err, "--since 10m must be before --until 01:00")
 }
