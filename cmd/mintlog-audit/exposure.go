@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/exposure"
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/exposure"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 )
 
 func exposureCommand() *cobra.Command {
@@ -16,6 +16,6 @@ func exposureCommand() *cobra.Command {
 		s.Notes = append(s.Notes, "The Credential view was not read. For passwords that were minted outside this period, run mintlog exposure.")
 		return cli.Unless(len(s.Logs) > 0, "--log is required")
 	})
-	logscan.BindCluster(c.Flags())
+	logfile.BindCluster(c.Flags())
 	return c
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logcheck"
-	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -34,7 +34,7 @@ clouds and log stores. It reads only the files that you name.`,
 		SilenceErrors: true,
 	}
 	root.PersistentPreRun = cli.WarnRepeated
-	root.AddCommand(who.Command(nil), exposureCommand(), logcheck.Command("mintlog-audit"), &cobra.Command{
+	root.AddCommand(who.Command(nil), exposureCommand(), logfile.CheckCommand("mintlog-audit"), &cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the commit",
 		Args:  cobra.NoArgs,

@@ -23,7 +23,7 @@ import (
 func TestImportsNoKubernetesOrNATS(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
-	require.Contains(t, string(out), "cmd/internal/who\n")
+	require.Contains(t, string(out), "cmd/internal/audit/who\n")
 	assert.NotRegexp(t, `k8s\.io/|nats-io/|prometheus/|grpc|net/http`, string(out))
 }
 

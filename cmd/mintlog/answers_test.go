@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/archive"

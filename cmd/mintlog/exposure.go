@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/exposure"
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
-	"github.com/mintlog/mintlog/cmd/internal/exposure"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/format"
@@ -55,7 +55,7 @@ has them only if the platform's own pipeline stores them.`
 	})
 	kubernetes.BindPerson(c.Flags())
 	where.Bind(c.Flags())
-	logscan.BindCluster(c.Flags())
+	logfile.BindCluster(c.Flags())
 	return c
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
-	"github.com/mintlog/mintlog/cmd/internal/verification"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
@@ -23,7 +23,7 @@ import (
 const maxAcceptReason = 256
 
 type acceptFlags struct {
-	verifyFlags
+	verify.Flags
 	reason string
 }
 
@@ -47,10 +47,10 @@ It needs permission to update the mintlog-seals ConfigMap.`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	f.archive.Bind(flags)
-	f.kubernetes.BindPerson(flags)
-	f.keys.Bind(flags)
-	flags.Var(&f.since, "since", "time from which the archive must be complete, as for verify")
+	f.Archive.Bind(flags)
+	f.Kubernetes.BindPerson(flags)
+	f.Keys.Bind(flags)
+	flags.Var(&f.Since, "since", "time from which the archive must be complete, as for verify")
 	flags.StringVar(&f.reason, "reason", "", "why the loss is permanent; required with an ID")
 	return c
 }
@@ -63,7 +63,7 @@ func (f *acceptFlags) run(c *cobra.Command, ids []string) error {
 	); err != nil {
 		return err
 	}
-	mintlog, err := f.kubernetes.FindInstallation(c.Context(), "gaps")
+	mintlog, err := f.Kubernetes.FindInstallation(c.Context(), "gaps")
 	if err != nil {
 		return err
 	}
@@ -101,12 +101,12 @@ func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *connect.Installation, 
 	}
 	open := slices.DeleteFunc(record.Gaps, func(g gap.Gap) bool { return !g.Open() })
 	slices.SortStableFunc(open, func(a, b gap.Gap) int { return a.AcceptedAt.Compare(b.AcceptedAt) }) // an ID selects what is not accepted yet
-	if _, unknown := selectGaps(open, ids); f.archive.URL == "" || len(ids) > 0 && len(unknown) == 0 {
+	if _, unknown := selectGaps(open, ids); f.Archive.URL == "" || len(ids) > 0 && len(unknown) == 0 {
 		return open, nil
 	}
 	say, stop := printable.Progress(c.ErrOrStderr())
 	defer stop()
-	report, err := f.verifyCluster(c.Context(), mintlog, verification.Progress(say))
+	report, err := f.Cluster(c.Context(), mintlog, verify.Progress(say))
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (f *acceptFlags) list(out io.Writer, outstanding []gap.Gap) error {
 }
 
 func (f *acceptFlags) archiveHint() string {
-	if f.archive.URL != "" {
+	if f.Archive.URL != "" {
 		return ""
 	}
 	return " (pass --victorialogs to include what verify finds missing)"

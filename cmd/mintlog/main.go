@@ -11,8 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
+	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logcheck"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -48,7 +49,7 @@ kubectl credentials --help.`,
 		SilenceErrors: true,
 	}
 	root.PersistentPreRun = cli.WarnRepeated
-	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verifyCommand())
+	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verify.Command())
 	administration := addGroup(root, "Administration Commands:",
 		doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
 	root.SetHelpCommandGroupID(administration)
@@ -72,7 +73,7 @@ func pointToPlugin(_ *cobra.Command, arguments []string) error {
 		cli.Suggest(nil, "kubectl", "credentials", "mint", arguments[0]))
 }
 
-func checkCommand() *cobra.Command { return logcheck.Command("mintlog ingest") }
+func checkCommand() *cobra.Command { return logfile.CheckCommand("mintlog ingest") }
 
 func versionCommand() *cobra.Command {
 	return cli.NoArguments(&cobra.Command{

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/cmd/internal/verification"
-	"github.com/mintlog/mintlog/projector/verify"
+	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -74,7 +74,7 @@ func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
 
 func TestVerifyPrintsOpenGaps(t *testing.T) {
 	var out strings.Builder
-	require.NoError(t, verification.Print(&out, &verify.Report{Result: verify.Inconclusive, Gaps: []gap.Gap{lost(0, 0)}}))
+	require.NoError(t, verify.Print(&out, &historyverify.Report{Result: historyverify.Inconclusive, Gaps: []gap.Gap{lost(0, 0)}}))
 	assert.Contains(t, out.String(), "- there is an open gap in file:audit.log from "+at(0))
 }
 

@@ -10,8 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/attribution"

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
-	"github.com/mintlog/mintlog/cmd/internal/who"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"

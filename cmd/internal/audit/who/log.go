@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/internal/change"
@@ -15,9 +15,9 @@ import (
 )
 
 // readLogs calls found with the selected events of --log.
-func (s *Search) readLogs(ctx context.Context, q change.Query, selection *logscan.Selection, found func(e event.Event, cluster string)) (*logscan.Summary, error) {
-	logs, err := logscan.Read(ctx, logscan.Request{
-		Paths: s.Logs, Cluster: logscan.Cluster(s.Flags), Stdin: s.In, Progress: s.Progress, Warn: s.Warn,
+func (s *Search) readLogs(ctx context.Context, q change.Query, selection *logfile.Selection, found func(e event.Event, cluster string)) (*logfile.Summary, error) {
+	logs, err := logfile.Read(ctx, logfile.Request{
+		Paths: s.Logs, Cluster: logfile.Cluster(s.Flags), Stdin: s.In, Progress: s.Progress, Warn: s.Warn,
 		From: q.Start, Until: q.End, Now: s.Now, Selection: selection, Event: found,
 	})
 	if err == nil {
@@ -27,7 +27,7 @@ func (s *Search) readLogs(ctx context.Context, q change.Query, selection *logsca
 }
 
 // secretsAndCredentials selects every request for a Secret, a KMSSecret or a credential.
-var secretsAndCredentials = &logscan.Selection{Words: []string{"secrets", event.Resource}, Match: ingest.SecretRequests.Matches}
+var secretsAndCredentials = &logfile.Selection{Words: []string{"secrets", event.Resource}, Match: ingest.SecretRequests.Matches}
 
 // loggedEvents are the events of log files that end at a given time.
 type loggedEvents struct {

@@ -1,5 +1,6 @@
-// Package logcheck is the command that reports the format and the unreadable lines of audit logs.
-package logcheck
+package logfile
+
+// The check command reports the format and the unreadable lines of audit logs.
 
 import (
 	"fmt"
@@ -8,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
 )
@@ -21,8 +21,8 @@ type logCheckFlags struct {
 	all    bool
 }
 
-// Command returns the check command. parent is the command line before it, for the examples.
-func Command(parent string) *cobra.Command {
+// CheckCommand returns the check command. parent is the command line before it, for the examples.
+func CheckCommand(parent string) *cobra.Command {
 	f := &logCheckFlags{output: "text"}
 	c := &cobra.Command{
 		Use:   "check [FILE…]",
@@ -46,10 +46,10 @@ log that is not empty has no audit event.`,
 
 func (f *logCheckFlags) run(c *cobra.Command, paths []string) error {
 	if len(paths) == 0 {
-		paths = []string{logscan.Stdin}
+		paths = []string{Stdin}
 	}
-	if first := slices.Index(paths, logscan.Stdin); first >= 0 && slices.Contains(paths[first+1:], logscan.Stdin) {
-		return fmt.Errorf("%s must be given only once", logscan.Stdin)
+	if first := slices.Index(paths, Stdin); first >= 0 && slices.Contains(paths[first+1:], Stdin) {
+		return fmt.Errorf("%s must be given only once", Stdin)
 	}
 	var report logCheckReport
 	for _, path := range paths {
@@ -72,7 +72,7 @@ func (f *logCheckFlags) run(c *cobra.Command, paths []string) error {
 
 func (f *logCheckFlags) check(c *cobra.Command, path string, total *checkCounts) (*checkedLog, error) {
 	log := &checkedLog{File: path, Problems: []checkProblem{}, total: total}
-	results, err := logscan.Scan(c.Context(), []logscan.Input{{Path: path}}, logscan.Options{
+	results, err := Scan(c.Context(), []Input{{Path: path}}, Options{
 		Stdin: c.InOrStdin(), Progress: c.ErrOrStderr(), Event: log.addEvent,
 		Problem: func(line int64, p ingest.Problem) {
 			listed := f.all || len(log.Problems) < shownProblems || f.output == "text" && !p.Mismatch

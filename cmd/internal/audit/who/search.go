@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -30,7 +30,7 @@ type Search struct {
 	Now           time.Time
 
 	archive      Archive           // nil with --log
-	logs         *logscan.Summary  // of a search for a Secret with --log
+	logs         *logfile.Summary  // of a search for a Secret with --log
 	behind       bool              // the archiver has a backlog
 	coverage     coverage.Coverage // of the source, at all times
 	newestRow    time.Time         // of the archive; zero if unknown

@@ -1,4 +1,4 @@
-package verification
+package verify
 
 import (
 	"fmt"
@@ -7,12 +7,12 @@ import (
 	"os"
 
 	"github.com/mintlog/mintlog/ingest/textfile"
-	"github.com/mintlog/mintlog/projector/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 )
 
 // Export verifies a file of exported rows. The path "-" means stdin.
-func Export(path string, stdin io.Reader, cluster string, o archive.VerifyOptions) (*verify.Report, error) {
+func Export(path string, stdin io.Reader, cluster string, o archive.VerifyOptions) (*historyverify.Report, error) {
 	file, release, err := openSeekable(path, stdin)
 	if err != nil {
 		return nil, fmt.Errorf("--export: %w", err)
@@ -22,7 +22,7 @@ func Export(path string, stdin io.Reader, cluster string, o archive.VerifyOption
 		decoded, err := textfile.NewReader(io.NewSectionReader(file, 0, math.MaxInt64))
 		return io.NopCloser(decoded), err
 	}, o)
-	return verify.ForExport(verdict), err
+	return historyverify.ForExport(verdict), err
 }
 
 // openSeekable opens a file that will be read several times. Standard input and pipes are copied to a temporary file.

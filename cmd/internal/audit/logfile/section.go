@@ -1,4 +1,4 @@
-package logscan
+package logfile
 
 import (
 	"bytes"
@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/eventwalk"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -29,7 +28,7 @@ type section struct {
 	result      *Result // its shape is constant; the rest needs scan.mu
 	first       bool    // of its file
 	extractor   ingest.Extractor
-	walker      eventwalk.Walker
+	walker      Walker
 	noLineBreak bool
 
 	text     []byte // of the event that is being decoded
@@ -113,7 +112,7 @@ func (c *section) thin(text []byte) io.Reader {
 			}
 			record := text[start:end]
 			if !c.clusters && c.timed(int64(start), int64(end)) {
-				c.enter(eventwalk.Cluster(record))
+				c.enter(clusterOf(record))
 			}
 			if !c.timed(int64(start), int64(end)) && (hit >= end || c.narrowedOut(record)) && c.isIntactRecord(record) {
 				kept, copied, c.Lines = append(kept, text[copied:start]...), end+1, c.Lines+lines
@@ -207,7 +206,7 @@ func (c *section) narrowedOut(text []byte) bool {
 // pass counts a record that need not be decoded.
 func (c *section) pass(record []byte) {
 	if c.extractor.Events++; c.clusters {
-		c.enter(eventwalk.Cluster(record))
+		c.enter(clusterOf(record))
 	}
 }
 
@@ -223,7 +222,7 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 		line = undecorated(line)
 	}
 	if c.cluster = ""; timed || c.clusters {
-		c.enter(eventwalk.Cluster(line))
+		c.enter(clusterOf(line))
 	}
 	if len(line) == 0 {
 		c.extractor.Lines++
@@ -265,7 +264,7 @@ func (c lineCounter) Write(b []byte) (int, error) {
 func (c *section) walkDocuments(source io.Reader) error {
 	source = io.TeeReader(source, lineCounter{c})
 	err := c.walker.Stream(source)
-	if slices.Contains([]error{envelope.ErrSyntax, envelope.ErrTruncated, envelope.ErrTooLarge, eventwalk.ErrTooDeep}, err) {
+	if slices.Contains([]error{envelope.ErrSyntax, envelope.ErrTruncated, envelope.ErrTooLarge, ErrTooDeep}, err) {
 		c.problem(ingest.Problem{Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the input was not read", Relevant: true})
 		_, err = io.Copy(io.Discard, source)
 	}
@@ -287,7 +286,7 @@ func (c *section) readDocuments(source io.Reader) error {
 		}
 		timed, c.extractor.Lines = r.Offset, splitter.Lines()+1
 		if c.cluster = ""; !sampled || c.clusters {
-			c.enter(eventwalk.Cluster(r.Text))
+			c.enter(clusterOf(r.Text))
 		}
 		c.extractor.Record(r)
 		return nil

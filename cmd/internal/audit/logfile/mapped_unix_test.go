@@ -1,6 +1,6 @@
 //go:build unix
 
-package logscan
+package logfile
 
 import (
 	"bytes"

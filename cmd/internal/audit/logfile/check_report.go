@@ -1,4 +1,4 @@
-package logcheck
+package logfile
 
 import (
 	"errors"
@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -30,7 +29,7 @@ type checkedLog struct {
 	Counts   checkCounts    `json:"counts"`
 
 	total  *checkCounts
-	result *logscan.Result
+	result *Result
 }
 
 type checkProblem struct {
@@ -105,7 +104,7 @@ func (l *checkedLog) addProblem(p checkProblem, listed bool) {
 	}
 }
 
-func (l *checkedLog) finish(r *logscan.Result) {
+func (l *checkedLog) finish(r *Result) {
 	l.result, l.Encoding = r, r.Layers
 	l.count(func(c *checkCounts) {
 		if c.Bytes, c.Lines = c.Bytes+r.Bytes, c.Lines+r.Lines; r.NoLineBreak {
@@ -147,7 +146,7 @@ func (l *checkedLog) String() string {
 		}
 	}
 	if l.Error != "" {
-		line("%s. %s", l.Error, logscan.Hint)
+		line("%s. %s", l.Error, Hint)
 	} else if more := l.Counts.Unreadable - int64(len(l.Problems)); more > 0 {
 		line("%d more lines are not audit events; --all lists them", more)
 	}

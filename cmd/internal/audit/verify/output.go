@@ -1,4 +1,4 @@
-package verification
+package verify
 
 import (
 	"fmt"
@@ -9,19 +9,19 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/projector/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
 )
 
-var verifyConclusions = map[verify.Result]string{
-	verify.Intact:       "intact",
-	verify.Inconclusive: "cannot tell",
-	verify.Tampered:     "tampered",
+var verifyConclusions = map[historyverify.Result]string{
+	historyverify.Intact:       "intact",
+	historyverify.Inconclusive: "cannot tell",
+	historyverify.Tampered:     "tampered",
 }
 
 // Print writes a report as text.
-func Print(out io.Writer, r *verify.Report) error {
+func Print(out io.Writer, r *historyverify.Report) error {
 	if r.Log.Rows > 0 {
 		fmt.Fprintf(out, "Checked %s to %s: %d rows match their signatures.\n", utc(r.Log.First), utc(r.Log.Last), r.Log.Rows)
 		fmt.Fprintf(out, "Signing began at %s.\n", utc(r.Log.Since))
@@ -38,7 +38,7 @@ func Print(out io.Writer, r *verify.Report) error {
 	if r.Accounts > 0 && r.Log.Rows+r.Log.Unsigned > 0 && len(r.Histories)+len(r.Unverified) == 0 {
 		fmt.Fprintf(out, "The histories of all %d accounts match the log.\n", r.Accounts)
 	}
-	if r.Result == verify.Intact {
+	if r.Result == historyverify.Intact {
 		fmt.Fprintln(out, "Nothing was removed, altered or inserted.")
 	}
 	for _, rows := range [][][]string{differenceRows(r), historyRows(r)} {
@@ -67,7 +67,7 @@ func Print(out io.Writer, r *verify.Report) error {
 	return err
 }
 
-func differenceRows(r *verify.Report) [][]string {
+func differenceRows(r *historyverify.Report) [][]string {
 	rows := [][]string{{"IN THE LOG", "NAMESPACE", "FROM", "UNTIL", "ROWS"}}
 	for _, d := range r.Log.Differences {
 		namespace, count := "any", "unknown"
@@ -86,7 +86,7 @@ func differenceRows(r *verify.Report) [][]string {
 	return rows
 }
 
-func historyRows(r *verify.Report) [][]string {
+func historyRows(r *historyverify.Report) [][]string {
 	rows := [][]string{{"HISTORY", "SHOWS", "THE LOG SAYS"}}
 	for _, h := range r.Histories {
 		shown, says := contrast(h.Shown, h.Rebuilt)
@@ -95,7 +95,7 @@ func historyRows(r *verify.Report) [][]string {
 	return rows
 }
 
-func inconclusiveReasons(r *verify.Report) (reasons []string) {
+func inconclusiveReasons(r *historyverify.Report) (reasons []string) {
 	for _, d := range r.Log.Doubts {
 		reason := printable.Escape(d.Message)
 		switch {

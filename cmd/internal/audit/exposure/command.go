@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -92,10 +92,10 @@ func (s *Search) readLogs(ctx context.Context) error {
 		return nil
 	}
 	progress := s.command.ErrOrStderr()
-	logs, err := logscan.Read(ctx, logscan.Request{
-		Paths: s.Logs, Cluster: logscan.Cluster(s.command.Flags()), Stdin: s.command.InOrStdin(), Progress: progress, From: s.Since, Now: s.Now,
+	logs, err := logfile.Read(ctx, logfile.Request{
+		Paths: s.Logs, Cluster: logfile.Cluster(s.command.Flags()), Stdin: s.command.InOrStdin(), Progress: progress, From: s.Since, Now: s.Now,
 		Warn:      func(format string, a ...any) { fmt.Fprintf(progress, format+"\n", a...) },
-		Selection: &logscan.Selection{Words: []string{"secrets", event.Resource, s.Word()}, Match: func(*event.Event) bool { return true }},
+		Selection: &logfile.Selection{Words: []string{"secrets", event.Resource, s.Word()}, Match: func(*event.Event) bool { return true }},
 		Event:     func(e event.Event, _ string) { s.Add(e) },
 	})
 	if err != nil {

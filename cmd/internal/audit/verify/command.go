@@ -1,4 +1,4 @@
-package main
+package verify
 
 import (
 	"context"
@@ -12,26 +12,27 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
-	"github.com/mintlog/mintlog/cmd/internal/verification"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/projector/seals"
-	"github.com/mintlog/mintlog/projector/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 )
 
-// verifyFlags say what is checked, and against what.
-type verifyFlags struct {
-	archive        connect.ArchiveFlags
-	kubernetes     connect.ClusterFlags
-	keys           connect.KeyFlags
+// Flags say what is checked, and against what.
+type Flags struct {
+	Archive    connect.ArchiveFlags
+	Kubernetes connect.ClusterFlags
+	Keys       connect.KeyFlags
+	Since      cli.TimeFlag
+
 	export         string
-	since          cli.TimeFlag
 	repair, strict bool
 	output         string
 }
 
-func verifyCommand() *cobra.Command {
-	var f verifyFlags
+// Command returns the verify command.
+func Command() *cobra.Command {
+	var f Flags
 	c := &cobra.Command{
 		Use:   "verify",
 		Short: "Check the archive and the histories for tampering",
@@ -52,31 +53,31 @@ nothing is signed, or if rows are signed by an unknown or revoked key. With
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	flags := c.Flags()
-	f.archive.Bind(flags)
-	f.kubernetes.BindPerson(flags)
-	f.keys.Bind(flags)
+	f.Archive.Bind(flags)
+	f.Kubernetes.BindPerson(flags)
+	f.Keys.Bind(flags)
 	cli.BindOutput(flags, &f.output)
 	flags.StringVar(&f.export, "export", "", "check this file of exported rows instead of VictoriaLogs; may be compressed; - reads standard input")
-	flags.Var(&f.since, "since", "time from which the archive must be complete; a date means that UTC day; default: the retention of VictoriaLogs, or the oldest row")
+	flags.Var(&f.Since, "since", "time from which the archive must be complete; a date means that UTC day; default: the retention of VictoriaLogs, or the oldest row")
 	flags.BoolVar(&f.repair, "repair", false, "have the projector rewrite the histories that differ")
 	flags.BoolVar(&f.strict, "strict", false, "also exit with status 1 if anything could not be verified")
 	return cli.NoArguments(c)
 }
 
-func (f *verifyFlags) run(c *cobra.Command) (err error) {
+func (f *Flags) run(c *cobra.Command) (err error) {
 	if f.repair && f.export != "" {
 		return errors.New("--repair cannot be combined with --export")
 	}
 	say, stop := printable.Progress(c.ErrOrStderr())
 	defer stop()
-	progress := verification.Progress(say)
-	var report *verify.Report
+	progress := Progress(say)
+	var report *historyverify.Report
 	var mintlog *connect.Installation
 	if f.export != "" {
 		report, err = f.verifyExport(c.InOrStdin(), progress)
-	} else if mintlog, err = f.kubernetes.FindInstallation(c.Context(), "verify"); err == nil {
+	} else if mintlog, err = f.Kubernetes.FindInstallation(c.Context(), "verify"); err == nil {
 		say("reading the account Secrets")
-		report, err = f.verifyCluster(c.Context(), mintlog, progress)
+		report, err = f.Cluster(c.Context(), mintlog, progress)
 	}
 	if err != nil {
 		return err
@@ -84,29 +85,30 @@ func (f *verifyFlags) run(c *cobra.Command) (err error) {
 	if f.output == "json" {
 		err = printable.WriteJSON(c.OutOrStdout(), report, "    ")
 	} else {
-		err = verification.Print(c.OutOrStdout(), report)
+		err = Print(c.OutOrStdout(), report)
 	}
-	if err == nil && f.repair && len(verification.Repairable(report)) > 0 {
+	if err == nil && f.repair && len(Repairable(report)) > 0 {
 		say("waiting for the projector")
-		err = repairHistories(c.Context(), mintlog, verification.Repairable(report), c.OutOrStdout(), f.output != "json")
+		err = repairHistories(c.Context(), mintlog, Repairable(report), c.OutOrStdout(), f.output != "json")
 	}
-	return errors.Join(err, verification.Failure(report, f.strict))
+	return errors.Join(err, Failure(report, f.strict))
 }
 
-func (f *verifyFlags) verifyCluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (report *verify.Report, err error) {
+// Cluster verifies the archive and the histories of an installation.
+func (f *Flags) Cluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (report *historyverify.Report, err error) {
 	now := time.Now()
-	o := verify.Options{Secrets: mintlog.AccountSecrets, OwnUsers: connect.OwnUsers(mintlog.Namespace), Since: verification.CompleteFrom(f.since.Time(now), now), Now: now, Progress: progress}
+	o := historyverify.Options{Secrets: mintlog.AccountSecrets, OwnUsers: connect.OwnUsers(mintlog.Namespace), Since: CompleteFrom(f.Since.Time(now), now), Now: now, Progress: progress}
 	if told := mintlog.Told["--own-user"]; told != "" {
 		o.OwnUsers = strings.Split(told, ",")
 	}
 	o.Deadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
-	if o.Archive, err = f.archive.OpenOf(mintlog); err != nil {
+	if o.Archive, err = f.Archive.OpenOf(mintlog); err != nil {
 		return nil, err
 	}
-	if o.Record, err = f.keys.Load(ctx, mintlog); err != nil {
+	if o.Record, err = f.Keys.Load(ctx, mintlog); err != nil {
 		return nil, err
 	}
-	return verify.Cluster(ctx, o)
+	return historyverify.Cluster(ctx, o)
 }
 
 func repairHistories(ctx context.Context, mintlog *connect.Installation, accounts []string, out io.Writer, confirm bool) error {
@@ -117,12 +119,12 @@ func repairHistories(ctx context.Context, mintlog *connect.Installation, account
 	return err
 }
 
-func (f *verifyFlags) verifyExport(stdin io.Reader, progress func(string, int)) (*verify.Report, error) {
-	if len(f.keys.Public) == 0 {
+func (f *Flags) verifyExport(stdin io.Reader, progress func(string, int)) (*historyverify.Report, error) {
+	if len(f.Keys.Public) == 0 {
 		return nil, errors.New("--public-key is required with --export")
 	}
 	now := time.Now()
-	return verification.Export(f.export, stdin, f.archive.Cluster, archive.VerifyOptions{
-		Keys: f.keys.Public, Revoked: f.keys.Revoked, Kept: verification.CompleteFrom(f.since.Time(now), now), Now: now, Tell: progress,
+	return Export(f.export, stdin, f.Archive.Cluster, archive.VerifyOptions{
+		Keys: f.Keys.Public, Revoked: f.Keys.Revoked, Kept: CompleteFrom(f.Since.Time(now), now), Now: now, Tell: progress,
 	})
 }

@@ -1,4 +1,4 @@
-package eventwalk
+package logfile
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package verification
+package verify
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/projector/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 )
@@ -31,16 +31,16 @@ func TestVerifyExitStatus(t *testing.T) {
 	accepted := open
 	accepted.AcceptedAt = time.Now()
 	for name, c := range map[string]struct {
-		report             verify.Report
+		report             historyverify.Report
 		fails, failsStrict bool
 	}{
-		"accepted gap":         {verify.Report{Gaps: []gap.Gap{accepted}, Unverified: []verify.Unverified{{Reason: verify.ReasonAcceptedGap}}}, false, false},
-		"and an open one":      {verify.Report{Gaps: []gap.Gap{accepted, open}}, false, true},
-		"expired":              {verify.Report{Log: archive.Verdict{Doubts: []archive.Doubt{{Reason: archive.ReasonExpired}}}}, false, true},
-		"missing change":       {verify.Report{Unverified: []verify.Unverified{{Reason: verify.ReasonMissingChange}}}, false, true},
-		"a name without a row": {verify.Report{Unverified: []verify.Unverified{{Reason: verify.ReasonMissingChange, Fatal: true}}}, true, true},
+		"accepted gap":         {historyverify.Report{Gaps: []gap.Gap{accepted}, Unverified: []historyverify.Unverified{{Reason: historyverify.ReasonAcceptedGap}}}, false, false},
+		"and an open one":      {historyverify.Report{Gaps: []gap.Gap{accepted, open}}, false, true},
+		"expired":              {historyverify.Report{Log: archive.Verdict{Doubts: []archive.Doubt{{Reason: archive.ReasonExpired}}}}, false, true},
+		"missing change":       {historyverify.Report{Unverified: []historyverify.Unverified{{Reason: historyverify.ReasonMissingChange}}}, false, true},
+		"a name without a row": {historyverify.Report{Unverified: []historyverify.Unverified{{Reason: historyverify.ReasonMissingChange, Fatal: true}}}, true, true},
 	} {
-		c.report.Result = verify.Inconclusive
+		c.report.Result = historyverify.Inconclusive
 		assert.Equal(t, c.fails, Failure(&c.report, false) != nil, name)
 		assert.Equal(t, c.failsStrict, Failure(&c.report, true) != nil, name)
 	}

@@ -1,5 +1,6 @@
-// Package verification holds what "mintlog verify" adds to package verify: exports, the text report and the exit status.
-package verification
+// Package verify is the command that checks the archive and the histories for tampering. It adds exports, the text report
+// and the exit status to projector/verify.
+package verify
 
 import (
 	"errors"
@@ -9,7 +10,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/projector/verify"
+	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 )
 
@@ -31,12 +32,14 @@ func CompleteFrom(at, now time.Time) time.Time {
 }
 
 // Failure returns the error for a report that must end with exit status 1.
-func Failure(report *verify.Report, strict bool) error {
-	if report.Result == verify.Tampered {
+func Failure(report *historyverify.Report, strict bool) error {
+	if report.Result == historyverify.Tampered {
 		return errors.New("verification failed: see the differences above")
 	}
 	fatal := slices.ContainsFunc(report.Log.Doubts, func(d archive.Doubt) bool { return d.Fatal || strict }) ||
-		slices.ContainsFunc(report.Unverified, func(u verify.Unverified) bool { return u.Fatal || strict && u.Reason != verify.ReasonAcceptedGap })
+		slices.ContainsFunc(report.Unverified, func(u historyverify.Unverified) bool {
+			return u.Fatal || strict && u.Reason != historyverify.ReasonAcceptedGap
+		})
 	if fatal || strict && len(coverage.Outstanding(report.Gaps)) > 0 {
 		return errors.New("verification is incomplete: see the reasons above")
 	}
@@ -44,12 +47,12 @@ func Failure(report *verify.Report, strict bool) error {
 }
 
 // Repairable returns the accounts whose histories the projector may be able to bring up to date.
-func Repairable(report *verify.Report) (accounts []string) {
+func Repairable(report *historyverify.Report) (accounts []string) {
 	for _, h := range report.Histories {
 		accounts = append(accounts, h.Namespace+"/"+h.Credential)
 	}
 	for _, u := range report.Unverified {
-		if u.Reason == verify.ReasonProjectorBehind {
+		if u.Reason == historyverify.ReasonProjectorBehind {
 			accounts = append(accounts, u.Namespace+"/"+u.Credential)
 		}
 	}

@@ -1,6 +1,6 @@
-// Package logscan reads saved audit logs for the offline commands. It detects each file's compression, encoding and
+// Package logfile reads saved audit logs for the offline commands. It detects each file's compression, encoding and
 // shape, and reads files, and sections of large files, in parallel.
-package logscan
+package logfile
 
 import (
 	"bufio"

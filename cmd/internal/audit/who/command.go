@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/logscan"
 	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
@@ -107,7 +107,7 @@ func (f *Options) bind(flags *pflag.FlagSet, archive Archive) {
 		flags.BoolVarP(&f.Follow, "follow", "f", false, "print changes oldest first, and keep printing new ones until interrupted")
 		f.bindDeprecated(flags)
 	}
-	logscan.BindCluster(flags)
+	logfile.BindCluster(flags)
 	cli.BindRange(flags, &f.Since, &f.Until)
 	flags.VarP(cli.Text{Value: &f.Output, Check: cli.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json (one object per line) or csv")
 	flags.StringArrayVar(&f.Logs, "log", nil, "read this audit log file, glob or directory (- for stdin)"+instead+", in full unless --since is set; repeatable")

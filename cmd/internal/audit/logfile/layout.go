@@ -1,4 +1,4 @@
-package logscan
+package logfile
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 	"os"
 	"regexp"
 
-	"github.com/mintlog/mintlog/cmd/internal/eventwalk"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/textfile"
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -61,7 +60,7 @@ func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
 	if len(head) > 0 && (head[0] == '{' || head[0] == '[') && !envelope.StartsEvent(head) &&
 		(!recognized || plainLines && multiline || shape.Format == envelope.CloudWatch && !eksStream.Match(head)) {
 		found := false
-		err := (&eventwalk.Walker{Found: func([]byte, string, string) { found = true }}).Bytes(head)
+		err := (&Walker{Found: func([]byte, string, string) { found = true }}).Bytes(head)
 		documents := multiline && !errors.Is(err, envelope.ErrSyntax)
 		if !recognized && (documents || !multiline || head[0] == '{') || found && (documents || !plainLines) {
 			return envelope.Shape{Format: Structure, Documents: documents}

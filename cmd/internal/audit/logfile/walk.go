@@ -1,9 +1,10 @@
-// Package eventwalk finds audit events in JSON of unknown layout: they are the outermost objects that have an event's
+package logfile
+
+// A Walker finds audit events in JSON of unknown layout: they are the outermost objects that have an event's
 // members, also inside strings.
 //
 // A client of kube-apiserver chooses much of an event, and can make any part of it look like another event. So the walk
 // never enters an event, even a truncated one, and ignores the fields that a log store extracted from one.
-package eventwalk
 
 import (
 	"bytes"
@@ -133,7 +134,7 @@ func (w *Walker) value(in *input, depth int, cluster string) error {
 	}
 	if c == '{' {
 		if isEvent, label := w.inspect(in.rest); !isEvent {
-			return w.children(in, '}', label, depth, cmp.Or(Cluster(in.rest), cluster))
+			return w.children(in, '}', label, depth, cmp.Or(clusterOf(in.rest), cluster))
 		}
 	}
 	value, err := in.next()

@@ -1,4 +1,4 @@
-package eventwalk
+package logfile
 
 import (
 	"path"
@@ -7,9 +7,9 @@ import (
 	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
-// Cluster returns the cluster that a record of an export names, or "". Where names are unique only within a project or a
+// clusterOf returns the cluster that a record of an export names, or "". Where names are unique only within a project or a
 // resource group, those come first, separated by slashes.
-func Cluster(record []byte) string { return cluster(record, 2) }
+func clusterOf(record []byte) string { return cluster(record, 2) }
 
 func cluster(object []byte, levels int) (id string) {
 	for name, value := range jsonscan.Members(object) {
