@@ -25,6 +25,7 @@ import (
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -308,17 +309,7 @@ func (b *bench) warnings() (lines []string) {
 }
 
 func (b *bench) count(name string, labels ...string) float64 {
-	families, err := b.registry.Gather()
-	require.NoError(b.t, err)
-	var sum float64
-	for _, f := range families {
-		for _, m := range f.GetMetric() {
-			if f.GetName() == name && (len(labels) == 0 || m.GetLabel()[0].GetValue() == labels[0]) {
-				sum += m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
-			}
-		}
-	}
-	return sum
+	return metrictest.Sum(b.t, b.registry, name, labels...)
 }
 
 // failures are all but those to keep evidence, which a stream that stands still for two seconds causes.

@@ -13,6 +13,8 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 const (
@@ -56,39 +58,19 @@ func at(n int) time.Time { return start.Add(time.Duration(n) * time.Minute) }
 
 // request is the event of a mint that succeeded, received 100 ms before the n-th operation and over 100 ms after it.
 func request(n int, user string, changes ...func(*event.Event)) event.Event {
-	e := event.Event{
-		AuditID:    auditID(n),
-		Stage:      event.ResponseComplete,
-		Verb:       "create",
-		RequestURI: "/apis/credentials.cozystack.io/v1alpha1/namespaces/" + namespace + "/credentials/" + credential + "/mint?fieldManager=x",
-		User:       event.User{Username: user, Groups: []string{"system:authenticated"}},
-		ObjectRef: &event.ObjectRef{
-			APIGroup: event.Group, APIVersion: "v1alpha1", Resource: event.Resource, Subresource: "mint", Namespace: namespace, Name: credential,
-		},
-		ResponseStatus:           &event.ResponseStatus{Code: 201},
-		Annotations:              map[string]string{"authorization.k8s.io/decision": "allow"},
-		RequestReceivedTimestamp: at(n).Add(-100 * time.Millisecond),
-		StageTimestamp:           at(n).Add(100 * time.Millisecond),
-		Source:                   "file:audit.log",
-	}
-	for _, change := range changes {
-		change(&e)
-	}
-	return e
+	e := auditlog.Request(namespace, credential, user, at(n).Add(-100*time.Millisecond))
+	e.AuditID, e.Source, e.StageTimestamp = auditID(n), "file:audit.log", at(n).Add(100*time.Millisecond)
+	e.RequestURI += "?fieldManager=x"
+	e.User.Groups = []string{"system:authenticated"}
+	return auditlog.With(e, changes...)
 }
 
 // write is the event of an update of the account Secret, received right after the n-th operation.
 func write(n int, user string, changes ...func(*event.Event)) event.Event {
-	e := request(n, user)
-	e.Verb = "update"
-	e.RequestURI = "/api/v1/namespaces/" + namespace + "/secrets/" + credential + ".account"
-	e.ObjectRef = &event.ObjectRef{APIVersion: "v1", Resource: "secrets", Namespace: namespace, Name: credential + ".account", UID: secretUID}
-	e.ResponseStatus = &event.ResponseStatus{Code: 200}
+	e := auditlog.Write(request(n, user), 0, user, "update")
+	e.User.Groups, e.ObjectRef.UID = []string{"system:authenticated"}, secretUID
 	e.RequestReceivedTimestamp, e.StageTimestamp = at(n).Add(time.Second), at(n).Add(2*time.Second)
-	for _, change := range changes {
-		change(&e)
-	}
-	return e
+	return auditlog.With(e, changes...)
 }
 
 func onBehalfOf(user string) func(*event.Event) {

@@ -17,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -35,8 +36,7 @@ func startPipeline(t *testing.T) *pipeline {
 	require.NoError(t, err)
 	p := &pipeline{url: victorialogs.Start(t).URL, keys: []ed25519.PublicKey{public}, mint: auditlog.Mint(time.Now().Add(-time.Minute), 0)}
 	p.archive = archive.New(p.url, archive.DefaultCluster, nil).WithKeys(p.keys)
-	p.stream, err = stream.Open(t.Context(), stream.Options{Directory: t.TempDir(), Log: output.Logger(t)})
-	require.NoError(t, err)
+	p.stream = streamtest.Open(t, stream.Options{})
 	archiver := archive.NewArchiver(archive.ArchiverOptions{
 		Archive: p.archive, Stream: p.stream, Key: private, Log: output.Logger(t),
 		Wait: 100 * time.Millisecond, Visible: 100 * time.Millisecond, Settle: 2 * time.Second,
@@ -47,7 +47,6 @@ func startPipeline(t *testing.T) *pipeline {
 	t.Cleanup(func() {
 		cancel()
 		assert.NoError(t, <-done)
-		assert.NoError(t, p.stream.Close())
 	})
 	require.NoError(t, p.stream.Publish(t.Context(), []event.Event{p.mint}))
 	p.awaitArchiver(t)
@@ -107,9 +106,7 @@ func TestReplayDeduplication(t *testing.T) {
 
 func TestReplayWhileTheArchiverIsBehind(t *testing.T) {
 	t.Parallel()
-	s, err := stream.Open(t.Context(), stream.Options{Directory: t.TempDir(), Log: output.Logger(t)})
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, s.Close()) })
+	s := streamtest.Open(t, stream.Options{})
 	mint := auditlog.Mint(time.Now().Add(-time.Minute), 0)
 	require.NoError(t, s.Publish(t.Context(), []event.Event{mint}))
 	require.NoError(t, s.RecordGap(t.Context(), gap.Gap{Source: gap.Projector, From: mint.RequestReceivedTimestamp, FoundAt: time.Now()}))

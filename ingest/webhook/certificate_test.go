@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -77,15 +78,9 @@ func (c *certified) postWith(certificate *tls.Certificate, name string) int {
 
 // expiries returns the exported expiry of each sender.
 func (c *certified) expiries() map[string]int64 {
-	families, err := c.registry.Gather()
-	require.NoError(c, err)
 	expiries := map[string]int64{}
-	for _, family := range families {
-		for _, m := range family.GetMetric() {
-			if family.GetName() == "mintlog_ingest_webhook_client_certificate_expiry_timestamp_seconds" {
-				expiries[m.GetLabel()[0].GetValue()] = int64(m.GetGauge().GetValue())
-			}
-		}
+	for sender, expiry := range metrictest.Gauges(c, c.registry, "mintlog_ingest_webhook_client_certificate_expiry_timestamp_seconds") {
+		expiries[sender] = int64(expiry)
 	}
 	return expiries
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -17,10 +18,7 @@ import (
 func openStream(t *testing.T, o stream.Options) *stream.Stream {
 	t.Helper()
 	o.MaxBytes, o.EvidenceBytes = 64<<20, 64<<20
-	s, err := stream.Open(t.Context(), o)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	return s
+	return streamtest.Open(t, o)
 }
 
 // stored are the audit ids and sources of the events in the stream, which is waited for to have so many, and what more

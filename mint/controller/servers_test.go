@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -31,6 +30,7 @@ import (
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/webhook"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -119,21 +119,7 @@ func runWith(t *testing.T, config *rest.Config, changes ...func(*controller.Opti
 // counted is the sum of a counter of the role's over all labels but those that are given.
 func (r *role) counted(t *testing.T, name string, labels ...string) float64 {
 	t.Helper()
-	families, err := r.gather.Gather()
-	require.NoError(t, err)
-	total := 0.0
-	for _, family := range families {
-		for _, m := range family.GetMetric() {
-			values := []string{}
-			for _, l := range m.GetLabel() { // by their names
-				values = append(values, l.GetValue())
-			}
-			if family.GetName() == name && (len(labels) == 0 || slices.Equal(labels, values)) {
-				total += m.GetCounter().GetValue() + m.GetGauge().GetValue()
-			}
-		}
-	}
-	return total
+	return metrictest.Sum(t, r.gather, name, labels...)
 }
 
 // wrote is how many objects the role has written in one way.

@@ -2,7 +2,6 @@ package credential
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,30 +14,10 @@ import (
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/history"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
-
-// gathered are the values of a metric by its labels' values, joined by spaces in the order of the labels' names.
-func gathered(t *testing.T, registry *prometheus.Registry, metric string) map[string]float64 {
-	t.Helper()
-	families, err := registry.Gather()
-	require.NoError(t, err)
-	values := map[string]float64{}
-	for _, family := range families {
-		if family.GetName() != metric {
-			continue
-		}
-		for _, m := range family.GetMetric() {
-			var labels []string
-			for _, label := range m.GetLabel() {
-				labels = append(labels, label.GetValue())
-			}
-			values[strings.Join(labels, " ")] = m.GetGauge().GetValue()
-		}
-	}
-	return values
-}
 
 func TestAMetricTellsWhenEachPasswordLastChangedAndByWhichOperation(t *testing.T) {
 	s := seeded(t, sandbox.TenantAcme, nil)
@@ -48,18 +27,18 @@ func TestAMetricTellsWhenEachPasswordLastChangedAndByWhichOperation(t *testing.T
 	standing := viewer{now: func() time.Time { return now }, retention: time.Hour}
 	registry.MustRegister(&accountsCollector{secrets: s.cluster.AllAccountSecrets, viewer: standing})
 	const metric = "mintlog_credential_last_change_timestamp_seconds"
-	assert.Contains(t, gathered(t, registry, metric), s.credential+" "+s.namespace+" create")
-	before := gathered(t, registry, "mintlog_attributions")["Pending"]
+	assert.Contains(t, metrictest.Gauges(t, registry, metric), s.credential+" "+s.namespace+" create")
+	before := metrictest.Gauges(t, registry, "mintlog_attributions")["Pending"]
 
 	answer, err := s.serve(t, nil).mint(t, s)
 	require.NoError(t, err)
 	wait.True(t, func() bool {
-		return gathered(t, registry, metric)[s.credential+" "+s.namespace+" mint"] == float64(answer.Status.At.UnixMicro())/1e6
+		return metrictest.Gauges(t, registry, metric)[s.credential+" "+s.namespace+" mint"] == float64(answer.Status.At.UnixMicro())/1e6
 	}, "the cache has the mint")
-	assert.NotContains(t, gathered(t, registry, metric), s.credential+" "+s.namespace+" create")
-	assert.GreaterOrEqual(t, gathered(t, registry, "mintlog_attributions")["Pending"], before+1)
-	assert.NotZero(t, gathered(t, registry, "mintlog_accounts")["Minted"])
-	assert.Len(t, gathered(t, registry, "mintlog_findings"), 9, "every type from the beginning, for alerts to see it rise")
+	assert.NotContains(t, metrictest.Gauges(t, registry, metric), s.credential+" "+s.namespace+" create")
+	assert.GreaterOrEqual(t, metrictest.Gauges(t, registry, "mintlog_attributions")["Pending"], before+1)
+	assert.NotZero(t, metrictest.Gauges(t, registry, "mintlog_accounts")["Minted"])
+	assert.Len(t, metrictest.Gauges(t, registry, "mintlog_findings"), 9, "every type from the beginning, for alerts to see it rise")
 }
 
 func TestASecretOfAnotherNameIsNoCredentialWhateverLabelItHas(t *testing.T) {
@@ -73,7 +52,7 @@ func TestASecretOfAnotherNameIsNoCredentialWhateverLabelItHas(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	storage := &Storage{cluster: s.cluster, viewer: viewer{now: time.Now, retention: time.Hour}}
 	registry.MustRegister(&accountsCollector{secrets: s.cluster.AllAccountSecrets, viewer: storage.viewer})
-	assert.Contains(t, gathered(t, registry, "mintlog_credential_last_change_timestamp_seconds"), s.credential+" "+s.namespace+" create")
+	assert.Contains(t, metrictest.Gauges(t, registry, "mintlog_credential_last_change_timestamp_seconds"), s.credential+" "+s.namespace+" create")
 	list, err := storage.List(genericapirequest.WithNamespace(t.Context(), s.namespace), nil)
 	require.NoError(t, err)
 	var names []string
@@ -98,9 +77,9 @@ func TestAScrapeReadsOnlyTheAccountsThatMaySaySomethingElse(t *testing.T) {
 	})
 	f := func(attributed, pending, unattributed, origins float64) {
 		t.Helper()
-		found := gathered(t, registry, "mintlog_attributions")
+		found := metrictest.Gauges(t, registry, "mintlog_attributions")
 		assert.Equal(t, []float64{attributed, pending, unattributed}, []float64{found["AuditLog"], found["Pending"], found["Unattributed"]})
-		assert.Equal(t, origins, gathered(t, registry, "mintlog_accounts")["Minted"])
+		assert.Equal(t, origins, metrictest.Gauges(t, registry, "mintlog_accounts")["Minted"])
 	}
 	f(1, 1, 0, 2)
 	// No cache changes a Secret in place: whoever saw this would have read it again.

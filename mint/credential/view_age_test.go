@@ -12,6 +12,7 @@ import (
 
 	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 )
 
 func TestHolderAndAge(t *testing.T) {
@@ -43,7 +44,7 @@ func TestHolderAndAge(t *testing.T) {
 			collect := func(userNames bool, metric string) map[string]float64 {
 				registry := prometheus.NewRegistry()
 				registry.MustRegister(&accountsCollector{secrets: func() []*corev1.Secret { return []*corev1.Secret{mintedSecret(c.change)} }, viewer: v, userNames: userNames})
-				return gathered(t, registry, metric)
+				return metrictest.Gauges(t, registry, metric)
 			}
 			series := collect(true, "mintlog_credential_password_timestamp_seconds")
 			require.Contains(t, series, c.labels)

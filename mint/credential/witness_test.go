@@ -12,20 +12,16 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
-	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 )
 
 // witnessed has the servers that are made next wait for what the test publishes to a stream.
 func (w *world) witnessed(t *testing.T, patience time.Duration) *stream.Stream {
 	t.Helper()
-	log, err := stream.Open(t.Context(), stream.Options{Directory: t.TempDir(), Log: output.Logger(t)})
-	require.NoError(t, err)
+	log := streamtest.Open(t, stream.Options{})
 	w.witness = &Witness{Log: log, Patience: patience}
-	t.Cleanup(func() {
-		w.witness = nil
-		assert.NoError(t, log.Close())
-	})
+	t.Cleanup(func() { w.witness = nil })
 	return log
 }
 
@@ -33,10 +29,7 @@ func (w *world) witnessed(t *testing.T, patience time.Duration) *stream.Stream {
 func (s *subject) received(auditID string, changes ...func(*event.Event)) event.Event {
 	e := auditlog.Received(auditlog.Mint(time.Now(), 0))
 	e.AuditID, e.ObjectRef.Namespace, e.ObjectRef.Name = auditID, s.namespace, s.credential
-	for _, change := range changes {
-		change(&e)
-	}
-	return e
+	return auditlog.With(e, changes...)
 }
 
 // auditID is of a request that is received now, as the log says.

@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
@@ -69,19 +70,7 @@ func TestAPageMintsInTheNameOfWhoeverReadsItOnlyWhereItBelongs(t *testing.T) {
 // refused is how many requests the guard has refused for a reason.
 func (s *served) refused(t *testing.T, reason string) float64 {
 	t.Helper()
-	families, err := s.registry.Gather()
-	require.NoError(t, err)
-	for _, family := range families {
-		if family.GetName() != "mintlog_api_refused_requests_total" {
-			continue
-		}
-		for _, metric := range family.Metric {
-			if metric.Label[0].GetValue() == reason {
-				return metric.Counter.GetValue()
-			}
-		}
-	}
-	return 0
+	return metrictest.Sum(t, s.registry, "mintlog_api_refused_requests_total", reason)
 }
 
 // kubectlProxy runs kubectl proxy as jane and returns its port. It serves files under /static/.

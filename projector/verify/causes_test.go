@@ -80,7 +80,7 @@ func (w *world) mint(hours int) []event.Event {
 		ID: fmt.Sprintf("%032d", len(w.book.Entries)), Operation: ledger.Mint, At: request.RequestReceivedTimestamp, AuditID: request.AuditID,
 		Caller: w.book.CallerDigest(request.AuditID, "jane"), Stored: w.book.StoredDigest(request.AuditID, nil),
 	})
-	return []event.Event{auditlog.Received(request), auditlog.Write(request, time.Millisecond, auditlog.MintServer, "update"), request}
+	return []event.Event{auditlog.Received(request), auditlog.Commit(request, time.Millisecond), request}
 }
 
 // projectedMint is a mint that the projector has added to the history. Its write is the last event.

@@ -3,8 +3,6 @@ package verify_test
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +18,7 @@ import (
 	"github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -69,16 +68,14 @@ func (i *installation) mintAndRecord() {
 
 func (i *installation) awaitMetrics(lines ...string) {
 	wait.For(i.t, func() error {
-		response, err := http.Get("http://" + i.MetricsAddress() + "/metrics")
+		text, err := metrictest.Scrape(i.MetricsAddress())
 		require.NoError(i.t, err)
-		defer response.Body.Close()
-		text, err := io.ReadAll(response.Body)
 		for _, line := range lines {
-			if err == nil && !strings.Contains(string(text), "\n"+line+"\n") {
-				err = fmt.Errorf("the metrics lack %s", line)
+			if !strings.Contains(text, "\n"+line+"\n") {
+				return fmt.Errorf("the metrics lack %s", line)
 			}
 		}
-		return err
+		return nil
 	})
 }
 

@@ -27,16 +27,14 @@ import (
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
 	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func openStream(t testing.TB, directory string) *stream.Stream {
 	t.Helper()
-	s, err := stream.Open(t.Context(), stream.Options{Directory: directory, Log: output.Logger(t)})
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, s.Close()) })
-	return s
+	return streamtest.Open(t, stream.Options{Directory: directory})
 }
 
 // startArchiver runs an Archiver that settles fast. It ends with stop, or with the test.
@@ -210,9 +208,7 @@ func TestABatchIsNoLongerThanAMessageOfTheStreamAndALineOfTheArchive(t *testing.
 func TestWhatTheArchiveHasFromElsewhereOrTheStreamHasTwiceIsNotInsertedAgain(t *testing.T) {
 	t.Parallel()
 	v, n := startVictoriaLogs(t), natsserver.Start(t)
-	s, err := stream.Open(t.Context(), stream.Options{URL: n.URL(), Log: output.Logger(t)})
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, s.Close()) })
+	s := streamtest.Open(t, stream.Options{URL: n.URL()})
 	conn, err := nats.Connect(n.URL())
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)

@@ -24,6 +24,7 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -48,7 +49,7 @@ func mintOf(name string, code int) event.Event {
 }
 
 func committed(request event.Event) event.Event {
-	return auditlog.Write(request, 3*time.Millisecond, auditlog.MintServer, "update")
+	return auditlog.Commit(request, 3*time.Millisecond)
 }
 
 func deriving(a *Archive, s *stream.Stream) ArchiverOptions {
@@ -183,7 +184,7 @@ func TestChangeRowsOfTwoReplicas(t *testing.T) {
 	t.Parallel()
 	v, server := startVictoriaLogs(t), natsserver.StartGuarded(t)
 	connect := func(who string) *stream.Stream {
-		return connectStream(t, stream.Options{URL: server.URL(), NKeyFile: server.Seed(who), Existing: who != "STREAMS"})
+		return streamtest.Open(t, stream.Options{URL: server.URL(), NKeyFile: server.Seed(who), Existing: who != "STREAMS"})
 	}
 	connect("STREAMS")
 	ingest, observer := connect("INGEST"), connect("DOCTOR")

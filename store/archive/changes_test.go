@@ -13,11 +13,6 @@ import (
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
-// commitOf is the mint server's write of the Secret for a request.
-func commitOf(e event.Event, after time.Duration) event.Event {
-	return auditlog.Write(e, after, auditlog.MintServer, "update")
-}
-
 // changes are the lines "<who> <what> <effect>" of what a query finds, newest first.
 func changes(t *testing.T, a *Archive, q Query) []string {
 	t.Helper()
@@ -61,10 +56,10 @@ func TestARequestIsJoinedWithItsCommitAndSaysWhatBecameOfIt(t *testing.T) {
 	revoked := user(11, "revoked")
 	revoked.ObjectRef.Subresource = "revoke"
 	events := []event.Event{
-		done, auditlog.Received(done), commitOf(done, 3*time.Millisecond), skewed, commitOf(skewed, 2*time.Second), reported, unknown,
-		crashed, commitOf(crashed, 9*time.Second), refused, dry, slow, commitOf(slow, 69*time.Second),
-		hurried, commitOf(hurried, -4*time.Second), revoked, commitOf(revoked, time.Millisecond),
-		rehearsed, reused, commitOf(reused, time.Millisecond), cut, denied,
+		done, auditlog.Received(done), auditlog.Commit(done, 3*time.Millisecond), skewed, auditlog.Commit(skewed, 2*time.Second), reported, unknown,
+		crashed, auditlog.Commit(crashed, 9*time.Second), refused, dry, slow, auditlog.Commit(slow, 69*time.Second),
+		hurried, auditlog.Commit(hurried, -4*time.Second), revoked, auditlog.Commit(revoked, time.Millisecond),
+		rehearsed, reused, auditlog.Commit(reused, time.Millisecond), cut, denied,
 	}
 	require.NoError(t, insert(t, v.archive(), events))
 	require.NoError(t, insert(t, v.archive(), events[:4])) // as two pipelines, or one twice, write them
@@ -93,7 +88,7 @@ func TestWhileTheLogIsOnItsWayARequestWithoutAnAnswerHasPerhapsDoneIt(t *testing
 	asked.ResponseStatus.Code = 503
 	other := auditlog.At(asked, time.Now().Add(time.Second)) // under the same audit id
 	other.User.Username, other.ResponseStatus = "other", &event.ResponseStatus{Code: 201}
-	require.NoError(t, insert(t, v.archive(), []event.Event{asked, commitOf(asked, time.Millisecond)}))
+	require.NoError(t, insert(t, v.archive(), []event.Event{asked, auditlog.Commit(asked, time.Millisecond)}))
 	v.show()
 	assert.Equal(t, []string{"jane Mint Unknown"}, changes(t, v.archive(), Query{}))
 	require.NoError(t, insert(t, v.archive(), []event.Event{other}))
@@ -107,7 +102,7 @@ func TestWhatNobodyAskedMintlogForIsAChangeToo(t *testing.T) {
 	var events []event.Event
 	write := func(minute int, user, verb string, change func(*event.Event)) event.Event {
 		asked := auditlog.At(mintEvent(minute), epoch.Add(time.Duration(minute)*time.Minute))
-		w := commitOf(asked, 0)
+		w := auditlog.Commit(asked, 0)
 		w.User.Username, w.Verb = user, verb
 		if change != nil {
 			change(&w)
@@ -154,7 +149,7 @@ func TestManyRequestsAreEachJoinedWithTheirOwnCommit(t *testing.T) {
 		e := mintEvent(i)
 		events = append(events, auditlog.Received(e), e)
 		if i%2 == 0 {
-			events = append(events, commitOf(e, 5*time.Millisecond))
+			events = append(events, auditlog.Commit(e, 5*time.Millisecond))
 		}
 	}
 	require.NoError(t, insert(t, v.archive(), events))

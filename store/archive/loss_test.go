@@ -18,19 +18,12 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
 	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
-
-func connectStream(t *testing.T, o stream.Options) *stream.Stream {
-	t.Helper()
-	o.Log = output.Logger(t)
-	s, err := stream.Open(t.Context(), o)
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, s.Close()) })
-	return s
-}
 
 // droppingProxy returns an archive whose inserts succeed without effect while dropping is set.
 func droppingProxy(t *testing.T, v *victoriaLogs, dropping *atomic.Bool) *Archive {
@@ -80,14 +73,14 @@ func TestArchiverLosses(t *testing.T) {
 		t.Parallel()
 		server := natsserver.StartGuarded(t)
 		as := func(user string) *stream.Stream {
-			return connectStream(t, stream.Options{URL: server.URL(), NKeyFile: server.Seed(user), Existing: user != "STREAMS"})
+			return streamtest.Open(t, stream.Options{URL: server.URL(), NKeyFile: server.Seed(user), Existing: user != "STREAMS"})
 		}
 		loseSecondBatch(t, as("STREAMS"), as("INGEST"), as("ARCHIVER"))
 	})
 	t.Run("a batch that the stream discarded during the retries", func(t *testing.T) {
 		t.Parallel()
 		v, server := startVictoriaLogs(t), natsserver.Start(t)
-		s := connectStream(t, stream.Options{URL: server.URL()})
+		s := streamtest.Open(t, stream.Options{URL: server.URL()})
 		conn, err := nats.Connect(server.URL())
 		require.NoError(t, err)
 		t.Cleanup(conn.Close)
@@ -141,17 +134,7 @@ func TestHeldEvents(t *testing.T) {
 	require.NoError(t, s.Publish(t.Context(), mints(0, 3)))
 	a, _ := startArchiver(t, ArchiverOptions{Archive: v.archive(), Stream: s, Settle: time.Hour})
 	held := func() map[string]float64 {
-		families, err := a.options.Registerer.(*prometheus.Registry).Gather()
-		require.NoError(t, err)
-		byConsumer := map[string]float64{}
-		for _, family := range families {
-			for _, m := range family.GetMetric() {
-				if family.GetName() == "mintlog_archive_held" {
-					byConsumer[m.GetLabel()[0].GetValue()] = m.GetGauge().GetValue()
-				}
-			}
-		}
-		return byConsumer
+		return metrictest.Gauges(t, a.options.Registerer.(*prometheus.Registry), "mintlog_archive_held")
 	}
 	want := map[string]float64{"archiver-unanswered": 0, "archiver-intents": 0, "archiver-attempts": 0, "archiver-batches": 0, "archiver-events": 3}
 	wait.Equal(t, want, held)

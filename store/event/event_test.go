@@ -10,29 +10,16 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 var received = time.Date(2026, 3, 1, 12, 0, 0, 123456000, time.UTC)
 
 // minted is jane's mint as kube-apiserver records it at its end, changed by change.
 func minted(change func(*event.Event)) *event.Event {
-	e := &event.Event{
-		AuditID: "a1", Stage: event.ResponseComplete, Verb: "create",
-		RequestURI: "/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.app/mint",
-		User:       event.User{Username: "jane"},
-		ObjectRef: &event.ObjectRef{
-			APIGroup: event.Group, APIVersion: "v1alpha1", Resource: event.Resource, Subresource: "mint",
-			Namespace: "tenant-acme", Name: "postgres-orders.app",
-		},
-		ResponseStatus:           &event.ResponseStatus{Code: 201},
-		Annotations:              map[string]string{"authorization.k8s.io/decision": "allow"},
-		RequestReceivedTimestamp: received,
-		StageTimestamp:           received.Add(9 * time.Millisecond),
-	}
-	if change != nil {
-		change(e)
-	}
-	return e
+	e := auditlog.Request("tenant-acme", "postgres-orders.app", "jane", received)
+	e.AuditID, e.StageTimestamp = "a1", received.Add(9*time.Millisecond)
+	return new(auditlog.With(e, change))
 }
 
 func TestTheOutcomeIsReadAsTheAuditLogAllows(t *testing.T) {

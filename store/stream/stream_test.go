@@ -15,6 +15,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -411,14 +412,7 @@ func TestHowFullTheStreamsAreThatDiscardNothingIsMeasured(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, s.measure(t.Context()))
 	gauge := func(name string) float64 {
-		families, err := o.Registerer.(*prometheus.Registry).Gather()
-		require.NoError(t, err)
-		for _, f := range families {
-			if f.GetName() == name {
-				return f.GetMetric()[0].GetGauge().GetValue()
-			}
-		}
-		return -1
+		return metrictest.Gauges(t, o.Registerer.(*prometheus.Registry), name)[""]
 	}
 	assert.Greater(t, gauge("mintlog_stream_events_bytes"), 5000.0)
 	assert.Greater(t, gauge("mintlog_stream_evidence_bytes"), 9000.0)

@@ -115,7 +115,7 @@ func mintWithCommit(at time.Time, account, n int) []event.Event {
 	e := auditlog.Mint(at, 0)
 	e.AuditID = randomID("audit", account, n).String()
 	e.ObjectRef.Namespace, e.ObjectRef.Name = accountNamed(account)
-	return []event.Event{e, auditlog.Write(e, time.Millisecond, auditlog.MintServer, "update")}
+	return []event.Event{e, auditlog.Commit(e, time.Millisecond)}
 }
 
 // archive runs an archiver until it has archived all events, and returns their rate.

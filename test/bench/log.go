@@ -43,7 +43,7 @@ var others = func() (all []event.Event) {
 func ours(n int) event.Event {
 	minted := auditlog.Mint(logBegan, n/3)
 	minted.Source = ""
-	return []event.Event{auditlog.Received(minted), auditlog.Write(minted, time.Millisecond, auditlog.MintServer, "update"), minted}[n%3]
+	return []event.Event{auditlog.Received(minted), auditlog.Commit(minted, time.Millisecond), minted}[n%3]
 }
 
 const (

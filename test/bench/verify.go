@@ -112,7 +112,7 @@ func eventsOf(begin time.Time, i int) []event.Event {
 		e := auditlog.Mint(begin.Add(time.Duration(n)*2*time.Hour), i*mintsEach+n)
 		e.AuditID = randomID("audit", i, n).String()
 		e.ObjectRef.Namespace, e.ObjectRef.Name = accountNamed(i)
-		list = append(list, e, auditlog.Write(e, time.Millisecond, auditlog.MintServer, "update"))
+		list = append(list, e, auditlog.Commit(e, time.Millisecond))
 	}
 	return list
 }

@@ -165,7 +165,7 @@ func fillArchive(ctx context.Context, server string) error {
 		switch i % (whoRows / whoMints) {
 		case 0:
 			mint := auditlog.At(auditlog.Mint(begin, i), at.Truncate(time.Microsecond))
-			mints = append(mints, []event.Event{mint, auditlog.Write(mint, 5*time.Millisecond, auditlog.MintServer, "update")})
+			mints = append(mints, []event.Event{mint, auditlog.Commit(mint, 5*time.Millisecond)})
 		case 1: // the commit
 		default:
 			add(at, i, []string{"get", "update", "patch"}[i%3], fmt.Sprintf("system:serviceaccount:kube-system:controller-%d", i%20),

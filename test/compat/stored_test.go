@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -23,6 +22,7 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/compat/surface"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -211,12 +211,9 @@ func (i *installation) checkVerify(archive string) {
 
 // checkRestoredSeries wants a label value of 0.1.0, which surface.txt does not list.
 func (i *installation) checkRestoredSeries() {
-	response, err := http.Get("http://" + i.MetricsAddress() + "/metrics")
+	metrics, err := metrictest.Scrape(i.MetricsAddress())
 	require.NoError(i.t, err)
-	defer response.Body.Close()
-	metrics, err := io.ReadAll(response.Body)
-	require.NoError(i.t, err)
-	assert.Contains(i.t, string(metrics), `mintlog_ingest_dropped_bytes_total{reason="too_large"`)
+	assert.Contains(i.t, metrics, `mintlog_ingest_dropped_bytes_total{reason="too_large"`)
 }
 
 // checkGaps wants the recorded gaps, none from resuming at the checkpoint, and one for the webhook's downtime since the

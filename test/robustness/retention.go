@@ -30,7 +30,7 @@ func (h *house) archivePast(ctx context.Context) error {
 			at := first.Add(d*day + offset)
 			e := auditlog.At(auditlog.Mint(at, len(h.past)), at)
 			e.ObjectRef.Namespace, e.RequestURI = sandbox.TenantBeta, strings.Replace(e.RequestURI, sandbox.TenantAcme, sandbox.TenantBeta, 1)
-			lines = append(lines, auditlog.Lines(auditlog.Received(e), auditlog.Write(e, time.Millisecond, auditlog.MintServer, "update"), e)...)
+			lines = append(lines, auditlog.Lines(auditlog.Received(e), auditlog.Commit(e, time.Millisecond), e)...)
 			h.past = append(h.past, Answer{Request: Request{Caller: byJane, Operation: ledger.Mint, AuditID: e.AuditID}, Began: at, Ended: at})
 		}
 	}

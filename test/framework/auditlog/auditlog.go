@@ -11,27 +11,39 @@ import (
 // MintServer is who writes the Secrets.
 const MintServer = "system:serviceaccount:mintlog:mint"
 
+// Request is a successful mint that took 8 ms. It has no audit ID and none of the optional fields.
+func Request(namespace, credential, user string, received time.Time) event.Event {
+	return event.Event{
+		Stage: event.ResponseComplete, Verb: "create", User: event.User{Username: user},
+		RequestURI: "/apis/credentials.cozystack.io/v1alpha1/namespaces/" + namespace + "/credentials/" + credential + "/mint",
+		ObjectRef: &event.ObjectRef{
+			APIGroup: event.Group, APIVersion: "v1alpha1", Resource: event.Resource, Subresource: "mint", Namespace: namespace, Name: credential,
+		},
+		ResponseStatus: &event.ResponseStatus{Code: 201}, Annotations: map[string]string{event.DecisionAnnotation: "allow"},
+		RequestReceivedTimestamp: received, StageTimestamp: received.Add(8 * time.Millisecond),
+	}
+}
+
+// With applies the changes that are not nil to an event.
+func With(e event.Event, changes ...func(*event.Event)) event.Event {
+	for _, change := range changes {
+		if change != nil {
+			change(&e)
+		}
+	}
+	return e
+}
+
 // Mint is the n-th mint of an account: jane's, that was done, in the n-th millisecond from start.
 func Mint(start time.Time, n int) event.Event {
-	at := start.UTC().Truncate(time.Millisecond).Add(time.Duration(n)*time.Millisecond + 123*time.Microsecond)
-	return event.Event{
-		AuditID: fmt.Sprintf("00000000-0000-4000-8000-%012d", n), Stage: event.ResponseComplete, Verb: "create",
-		RequestURI: "/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.app/mint?timeout=30s",
-		User: event.User{
-			Username: "jane", UID: "7", Groups: []string{"tenant-acme-admin", "system:authenticated"},
-			Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"X509SHA256=0f"}},
-		},
-		SourceIPs: []string{"10.0.0.7", "127.0.0.1"}, UserAgent: "kubectl-credentials/1",
-		ObjectRef: &event.ObjectRef{
-			APIGroup: event.Group, APIVersion: "v1alpha1", Resource: event.Resource, Subresource: "mint",
-			Namespace: "tenant-acme", Name: "postgres-orders.app",
-		},
-		ResponseStatus: &event.ResponseStatus{Code: 201},
-		Annotations: map[string]string{
-			event.DecisionAnnotation: "allow", "authorization.k8s.io/reason": `RBAC: allowed by RoleBinding "x"`,
-		},
-		RequestReceivedTimestamp: at, StageTimestamp: at.Add(8 * time.Millisecond), Source: "file:audit.log",
-	}
+	e := Request("tenant-acme", "postgres-orders.app", "jane", start.UTC().Truncate(time.Millisecond).Add(time.Duration(n)*time.Millisecond+123*time.Microsecond))
+	e.AuditID, e.Source = fmt.Sprintf("00000000-0000-4000-8000-%012d", n), "file:audit.log"
+	e.RequestURI += "?timeout=30s"
+	e.User.UID, e.User.Groups = "7", []string{"tenant-acme-admin", "system:authenticated"}
+	e.User.Extra = map[string][]string{"authentication.kubernetes.io/credential-id": {"X509SHA256=0f"}}
+	e.SourceIPs, e.UserAgent = []string{"10.0.0.7", "127.0.0.1"}, "kubectl-credentials/1"
+	e.Annotations["authorization.k8s.io/reason"] = `RBAC: allowed by RoleBinding "x"`
+	return e
 }
 
 // Mints are those from one to before another.
@@ -73,6 +85,11 @@ func Write(of event.Event, after time.Duration, user, verb string) event.Event {
 	w.Stage, w.ResponseStatus = event.ResponseComplete, &event.ResponseStatus{Code: 200}
 	w.Annotations = map[string]string{event.DecisionAnnotation: "allow"}
 	return w
+}
+
+// Commit is the mint server's update of the Secret for a request.
+func Commit(of event.Event, after time.Duration) event.Event {
+	return Write(of, after, MintServer, "update")
 }
 
 // Identities tell events apart.

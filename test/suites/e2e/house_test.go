@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"regexp"
@@ -22,6 +21,7 @@ import (
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -187,13 +187,8 @@ func (h house) awaitArchived(t *testing.T, credential string, wanted func([]even
 func (h house) awaitMetric(t *testing.T, name string) {
 	t.Helper()
 	wait.For(t, func() error {
-		response, err := http.Get("http://" + h.MetricsAddress() + "/metrics")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		text, err := io.ReadAll(response.Body)
-		if err == nil && !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(name)+` [1-9]`).Match(text) {
+		text, err := metrictest.Scrape(h.MetricsAddress())
+		if err == nil && !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(name)+` [1-9]`).MatchString(text) {
 			err = fmt.Errorf("no metric %s is at least 1", name)
 		}
 		return err

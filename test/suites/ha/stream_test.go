@@ -15,7 +15,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
-	"github.com/mintlog/mintlog/test/framework/output"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -32,13 +32,7 @@ func startNATS(t *testing.T) *NATS {
 // openStream is a stream on the cluster as one of mintlog's processes has it.
 func openStream(t *testing.T, n *NATS) *stream.Stream {
 	t.Helper()
-	s, err := stream.Open(t.Context(), stream.Options{
-		URL: n.URL(), Replicas: Replicas, MaxBytes: 64 << 20, EvidenceBytes: 64 << 20,
-		Log: output.Logger(t),
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, s.Close()) })
-	return s
+	return streamtest.Open(t, stream.Options{URL: n.URL(), Replicas: Replicas, MaxBytes: 64 << 20, EvidenceBytes: 64 << 20})
 }
 
 // A run publishes events, as ingest does: each until it is acknowledged. Beside it others consume.

@@ -22,6 +22,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/natsserver"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/streamtest"
 )
 
 const (
@@ -126,10 +127,7 @@ type reader struct {
 func (h *house) openStream() *reader {
 	h.t.Helper()
 	r := &reader{url: natsserver.Start(h.t).URL(), events: map[string]map[string]string{}}
-	var err error
-	r.Stream, err = stream.Open(h.t.Context(), stream.Options{URL: r.url, MaxBytes: 256 << 20, EvidenceBytes: 16 << 20})
-	require.NoError(h.t, err)
-	h.t.Cleanup(func() { require.NoError(h.t, r.Close()) })
+	r.Stream = streamtest.Open(h.t, stream.Options{URL: r.url, MaxBytes: 256 << 20, EvidenceBytes: 16 << 20})
 	return r
 }
 

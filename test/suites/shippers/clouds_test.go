@@ -50,7 +50,7 @@ func codeBlock(t *testing.T, page, language string) string {
 
 func TestCloudConfigurations(t *testing.T) {
 	mint := auditlog.Mint(time.Now(), 0)
-	commit := auditlog.Write(mint, time.Millisecond, auditlog.MintServer, "update")
+	commit := auditlog.Commit(mint, time.Millisecond)
 	lines := auditlog.Lines(mint, commit)
 	const diagnostic = `{"category":"kube-audit-admin","properties":{"log":%s,"stream":"stdout"}}`
 
