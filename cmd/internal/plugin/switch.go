@@ -1,0 +1,185 @@
+package plugin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"github.com/spf13/cobra"
+
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/mint/client/rotation"
+)
+
+const switchHelp = `Rotate a password without an outage by alternating between two logins that have
+the same privileges.
+
+The command mints the idle login, waits until the database accepts it, writes
+username and password to the target Secret, restarts the workloads, and revokes
+the old login once the old pods are gone. Without --restart, or if a rollout
+fails, the old login keeps working. Run the command again to resume, or add
+--abort to return to the old login.
+
+It refuses to mint or revoke a login that a running pod took from the Secret at
+startup. Open database sessions survive a revoke.
+
+If the engine's operator does not report which password it has applied, set
+--address for a login check, or --settle.
+
+The target Secret holds the password in plaintext.`
+
+type switchFlags struct {
+	options              rotation.Options
+	login                loginFlags
+	restart              []string
+	uri, ifOlder, dryRun string
+	timeout              time.Duration
+}
+
+func newSwitch(c *connection) *cobra.Command {
+	var s switchFlags
+	cmd := &cobra.Command{
+		Use:   "switch NAME NAME --to-secret SECRET",
+		Short: "Rotate between two logins without an outage",
+		Long:  switchHelp,
+		Example: `  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --if-older 30d
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --uri postgresql://orders-rw/orders --dry-run`,
+		Args: twoNames,
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+			return c.complete(cmd, args[min(1, len(args)):], begun)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.parse(cmd, args); err != nil {
+				return err
+			}
+			client, err := c.open()
+			if err != nil {
+				return err
+			}
+			return s.run(cmd.Context(), client, c.terminal)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&s.options.Secret, "to-secret", "", "Secret that receives username and password. It is created if missing; other keys are kept.")
+	flags.StringSliceVar(&s.restart, "restart", nil, "Workload that uses the Secret: deploy/NAME, sts/NAME or ds/NAME. Repeat for each one, or use auto to find them from the running pods.")
+	flags.BoolVar(&s.options.Abort, "abort", false, "Return an unfinished switch to the previous login.")
+	flags.StringVar(&s.ifOlder, "if-older", "", "Switch only if the password in the Secret is older than this, such as 12h or 30d. All checks run either way.")
+	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
+	flags.StringVar(&s.uri, "uri", "", "Also store this connection URI, with the username and password inserted.")
+	flags.StringVar(&s.options.URIKey, "uri-key", "uri", "Secret key for --uri.")
+	flags.DurationVar(&s.options.Settle, "settle", 0, "Time to allow the engine to apply the password before the Secret is updated.")
+	flags.DurationVar(&s.timeout, "timeout", 15*time.Minute, "Time limit for the whole switch.")
+	flags.StringVar(&s.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
+	flags.Lookup("dry-run").NoOptDefVal = "server"
+	s.login.Add(cmd)
+	return cmd
+}
+
+func twoNames(cmd *cobra.Command, args []string) error {
+	if len(args) != 2 {
+		return usage("expected two credential names, got %d", len(args))
+	}
+	if err := oneName(cmd, args[:1]); err != nil {
+		return err
+	}
+	return oneName(cmd, args[1:])
+}
+
+func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
+	o, given := &s.options, cmd.Flags().Changed
+	switch {
+	case o.Secret == "":
+		return usage("--to-secret is required")
+	case s.dryRun != "none" && s.dryRun != "server":
+		return usage("--dry-run must be server or none, not %q", s.dryRun)
+	case s.timeout <= 0:
+		return usage("--timeout must be positive")
+	case given("settle") && (o.Settle <= 0 || o.Settle >= s.timeout):
+		return usage("--settle must be positive and shorter than --timeout")
+	case given("restart") && len(s.restart) == 0:
+		return usage("--restart must not be empty")
+	case given("uri-key") && !given("uri"):
+		return usage("--uri-key requires --uri")
+	}
+	o.Credentials = [2]string{credentialName(args[0]), credentialName(args[1])}
+	o.Idle, o.DryRun = credentialName(o.Idle), s.dryRun == "server"
+	for _, text := range s.restart {
+		if text == "auto" {
+			o.AutoRestart = true
+			continue
+		}
+		w, err := rotation.ParseWorkload(text)
+		if err != nil {
+			return usage("--restart: %s", err)
+		}
+		if !slices.Contains(o.Restart, w) {
+			o.Restart = append(o.Restart, w)
+		}
+	}
+	if given("if-older") {
+		age, err := model.ParseDuration(s.ifOlder)
+		if err != nil {
+			return usage("--if-older must be a duration such as 12h or 30d, not %q", s.ifOlder)
+		}
+		o.IfOlder = time.Duration(age)
+	}
+	if given("uri") {
+		var err error
+		if o.URI, err = url.Parse(s.uri); err != nil {
+			return usage("--uri must be SCHEME://HOST[:PORT][/DATABASE]")
+		}
+	}
+	if s.login.Given(cmd) == "" {
+		return nil
+	}
+	o.LoginCheck = s.loginCheck
+	return invalidLoginFlags(s.login.Validate())
+}
+
+func (s *switchFlags) loginCheck(spec v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
+	account, err := s.login.Account(spec)
+	if err != nil {
+		return nil, invalidLoginFlags(err)
+	}
+	return func(ctx context.Context, password string) error { return account.Wait(ctx, password, nil) }, nil
+}
+
+func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	hint := "Nothing was changed."
+	s.options.Namespace = c.namespace
+	s.options.Progress = func(line string) {
+		hint = "The switch is unfinished. Run the same command again to resume it."
+		fmt.Fprintln(t.err, printable.Escape(line))
+	}
+	err := rotation.Switch(ctx, c.config, s.options)
+	if _, explained := errors.AsType[*failure](err); explained || err == nil {
+		return err
+	}
+	if f := unfinishedWait(err, s.timeout, hint); f != nil {
+		return f
+	}
+	f := &failure{err: err, code: c.call("").failed(err).code, hint: hint}
+	switch {
+	case errors.Is(err, rotation.ErrInvalid):
+		f.code = exitUsage
+	case errors.Is(err, rotation.ErrInUse):
+		f.code, f.hint = exitUsage, hint+" Check which login has no clients, and name it with --idle."
+	case errors.Is(err, rotation.ErrConcurrent):
+		f.code, f.hint = exitConflict, "Another switch may be running. This one has stopped."
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		f.code = exitTime
+	}
+	if errors.Is(err, api.ErrEngineUnknown) {
+		f.hint += " Set --address for a login check, or --settle DURATION."
+	}
+	return f
+}
