@@ -38,7 +38,7 @@ func changesOfANight(t *testing.T) string {
 	add := func(clock, user, verb, resource, subresource, name string, more map[string]any) {
 		at, err := time.Parse(time.DateTime, "2026-03-01 "+clock)
 		require.NoError(t, err)
-		r := theirs(at.Sub(noon), verb, resource, subresource, name)
+		r := victorialogs.CozystackRecord(at, verb, resource, subresource, name)
 		r["auditID"], r["user_username"], r["sourceIPs"], r["userAgent"] = "id-"+clock, user, []string{"1.2.3.4", "10.0.0.7"}, "kubectl/v1.37 (linux)"
 		r["user_extra"] = map[string]any{"authentication.kubernetes.io/credential-id": []string{"X509SHA256=" + strings.Repeat("0f3a", 16)}}
 		if resource == "secrets" {

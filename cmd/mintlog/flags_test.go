@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,11 +67,4 @@ func TestEveryFlagOfEveryPartRefusesAWrongValueAndIsNamed(t *testing.T) {
 			}
 		})
 	}
-}
-
-func fileWith(t testing.TB, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "file")
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-	return path
 }

@@ -11,9 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
+	"github.com/mintlog/mintlog/cmd/internal/admin"
 	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/serve"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -50,30 +51,14 @@ kubectl credentials --help.`,
 	}
 	root.PersistentPreRun = cli.WarnRepeated
 	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verify.Command())
-	administration := addGroup(root, "Administration Commands:",
-		doctorCommand(), enrollCommand(), unenrollCommand(), enrolledCommand(), migrateCommand(), definitionsCommand(), gapsCommand(), replayCommand(), versionCommand())
+	administration := addGroup(root, "Administration Commands:", append(admin.Commands(), versionCommand())...)
 	root.SetHelpCommandGroupID(administration)
 	root.SetCompletionCommandGroupID(administration)
-	mint := mintCommand()
-	mint.Args = pointToPlugin
-	addGroup(root, "Server Components (run by the Helm chart):",
-		allCommand(), mint, accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand(),
-		certificatesCommand(), signingKeyCommand())
+	addGroup(root, "Server Components (run by the Helm chart):", serve.Commands()...)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root
 }
-
-// pointToPlugin answers a user who takes the mint server for the command that mints.
-func pointToPlugin(_ *cobra.Command, arguments []string) error {
-	if len(arguments) == 0 {
-		return nil
-	}
-	return fmt.Errorf("mint runs the mint server and takes no arguments. To mint a password, use the plugin:\n  %s",
-		cli.Suggest(nil, "kubectl", "credentials", "mint", arguments[0]))
-}
-
-func checkCommand() *cobra.Command { return logfile.CheckCommand("mintlog ingest") }
 
 func versionCommand() *cobra.Command {
 	return cli.NoArguments(&cobra.Command{

@@ -1,8 +1,8 @@
 package main
 
 import (
-	"bytes"
-	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,33 +10,18 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/mint/enrolment"
+	"github.com/mintlog/mintlog/cmd/version"
+	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/commandline"
+	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
-// said is what a command line prints, with that on standard input.
-func said(t *testing.T, stdin string, arguments ...string) (string, error) {
-	t.Helper()
-	c := command()
-	var out bytes.Buffer
-	c.SetIn(strings.NewReader(stdin))
-	c.SetOut(&out)
-	c.SetErr(t.Output())
-	c.SetArgs(arguments)
-	err := c.ExecuteContext(t.Context())
-	return out.String(), err
-}
-
-func output(t *testing.T, arguments ...string) (string, error) {
-	t.Helper()
-	return said(t, "", arguments...)
-}
-
-func run(t *testing.T, arguments ...string) error {
-	t.Helper()
-	_, err := said(t, "", arguments...)
-	return err
-}
+var (
+	program           = commandline.Program(command)
+	said, output, run = program.Said, program.Output, program.Run
+	fileWith          = commandline.FileWith
+)
 
 // What a single flag takes TestEveryFlagOfEveryPartRefusesAWrongValueAndIsNamed holds.
 func TestWhatIsMissingOrCannotStandTogetherIsNamedWithWhatToDo(t *testing.T) {
@@ -137,11 +122,28 @@ func TestTheVersionIsPrinted(t *testing.T) {
 	assert.True(t, strings.HasPrefix(out, "mintlog "))
 }
 
-func TestWhatOthersNamedIsShownHarmless(t *testing.T) {
-	assert.Equal(t, "one: \\x1b[2J\ntwo\\r", cli.ErrorText(errors.Join(errors.New("one: \x1b[2J"), errors.New("two\r"))))
+func TestVersionFlagPrintsTheVersion(t *testing.T) {
+	out, err := output(t, "--version")
+	require.NoError(t, err)
+	assert.Equal(t, "mintlog version "+version.Number()+"\n", out)
+}
 
-	var out bytes.Buffer
-	require.NoError(t, printEnrolments(&out, []enrolment.Enrolment{{Namespace: "tenant-acme", Others: []string{"user \x1b[2J\t\n"}}}))
-	assert.Contains(t, out.String(), `user \x1b[2J\t\n`)
-	assert.NotContains(t, out.String(), "\x1b")
+func TestIngestAloneCreatesTheStreams(t *testing.T) {
+	for size, flags := range map[int64][]string{stream.DefaultMaxBytes: nil, 4096: {"--stream-max-bytes=4096"}} {
+		t.Run(fmt.Sprint(flags), func(t *testing.T) {
+			t.Parallel()
+			url, state := natsserver.Start(t).URL(), t.TempDir()
+			program.RunUntilCleanup(t, slices.Concat([]string{"ingest", "--metrics-address=", "--nats=" + url, "--state=" + state, "--audit-log=" + fileWith(t, "")}, flags)...)
+			s, err := stream.Open(t.Context(), stream.Options{URL: url, Existing: true})
+			require.NoError(t, err)
+			defer s.Close()
+			wait.True(t, func() bool {
+				streams, consumers, err := s.Inspect(t.Context())
+				return err == nil && streams[0].MaxBytes == size && !consumers[0].Missing
+			})
+			out, err := output(t, "gaps", "--nats="+url)
+			require.NoError(t, err)
+			assert.Contains(t, out, "No gaps are known.")
+		})
+	}
 }

@@ -21,14 +21,3 @@ func TestReleasedCommandsAndFlagsAreAccepted(t *testing.T) {
 		return err == nil || !strings.Contains(err.Error(), flag)
 	})
 }
-
-func TestReleasedMetricsAreRegistered(t *testing.T) {
-	rows := everyMetric(t)
-	surface.Check(t, "metric", func(item string) bool {
-		name, label, hasLabel := strings.Cut(item, " ")
-		return slices.ContainsFunc(rows, func(row string) bool {
-			cells := strings.Split(row, "|")
-			return cells[1] == " `"+name+"` " && (!hasLabel || strings.Contains(cells[2], "`"+label+"`"))
-		})
-	})
-}

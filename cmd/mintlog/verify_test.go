@@ -6,6 +6,7 @@ import (
 	"crypto/ed25519"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -28,7 +29,7 @@ func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
 	url := victorialogs.Start(t).URL
 	public, private := generateSigningKey(t)
 	other, _ := generateSigningKey(t)
-	require.NoError(t, archive.New(url, archive.DefaultCluster, nil).Import(t.Context(), private, auditlog.Mints(noon, 0, 3)))
+	require.NoError(t, archive.New(url, archive.DefaultCluster, nil).Import(t.Context(), private, auditlog.Mints(time.Now().UTC().Add(-2*time.Hour).Truncate(time.Second), 0, 3)))
 	rows := victorialogs.Ask(t, url, "*")
 	check := func(export string, flags ...string) (string, error) {
 		return output(t, append([]string{"verify", "--export=" + fileWith(t, export), "--public-key=" + other + "\n" + public}, flags...)...)
@@ -74,12 +75,6 @@ func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
 
 func TestVerifyPrintsOpenGaps(t *testing.T) {
 	var out strings.Builder
-	require.NoError(t, verify.Print(&out, &historyverify.Report{Result: historyverify.Inconclusive, Gaps: []gap.Gap{lost(0, 0)}}))
-	assert.Contains(t, out.String(), "- there is an open gap in file:audit.log from "+at(0))
-}
-
-func TestGapsAcceptRequiresAReason(t *testing.T) {
-	for _, reason := range []string{"", " ", strings.Repeat("x", maxAcceptReason+1), "\xff"} {
-		assert.ErrorContains(t, run(t, "gaps", "accept", "3f9c0a71d2e4", "--reason="+reason), "--reason")
-	}
+	require.NoError(t, verify.Print(&out, &historyverify.Report{Result: historyverify.Inconclusive, Gaps: []gap.Gap{{Source: "file:audit.log", From: night, Until: night}}}))
+	assert.Contains(t, out.String(), "- there is an open gap in file:audit.log from "+night.Format(time.RFC3339))
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"io"
-	"time"
 
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -17,7 +16,7 @@ func GapReason(g gap.Gap) string {
 	if g.AcceptedAt.IsZero() {
 		return printable.Escape(g.Reason)
 	}
-	return printable.Escape(g.Reason + "; accepted at " + utc(g.AcceptedAt) + ": " + g.AcceptedReason)
+	return printable.Escape(g.Reason + "; accepted at " + UTC(g.AcceptedAt) + ": " + g.AcceptedReason)
 }
 
 // GapStart is the time at which the gap starts, if that is known.
@@ -25,24 +24,22 @@ func GapStart(g gap.Gap) string {
 	if g.From.IsZero() {
 		return "<unknown>"
 	}
-	return utc(g.From)
+	return UTC(g.From)
 }
 
 // GapExtent is "SOURCE from TIME until TIME".
 func GapExtent(g gap.Gap) string {
 	if g.From.IsZero() {
-		return printable.Name(g.Source) + " until " + utc(g.End())
+		return printable.Name(g.Source) + " until " + UTC(g.End())
 	}
-	return printable.Name(g.Source) + " from " + utc(g.From) + " until " + utc(g.End())
+	return printable.Name(g.Source) + " from " + UTC(g.From) + " until " + UTC(g.End())
 }
 
 // WriteLosses prints a table of losses with the IDs that accept them.
 func WriteLosses(out io.Writer, losses []gap.Gap) error {
 	rows := [][]string{{"ID", "SOURCE", "FROM", "UNTIL", "REASON"}}
 	for _, g := range losses {
-		rows = append(rows, []string{coverage.LossID(g), printable.Name(g.Source), GapStart(g), utc(g.End()), printable.Escape(g.Reason)})
+		rows = append(rows, []string{coverage.LossID(g), printable.Name(g.Source), GapStart(g), UTC(g.End()), printable.Escape(g.Reason)})
 	}
 	return printable.WriteTable(out, rows)
 }
-
-func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
@@ -23,8 +22,8 @@ var verifyConclusions = map[historyverify.Result]string{
 // Print writes a report as text.
 func Print(out io.Writer, r *historyverify.Report) error {
 	if r.Log.Rows > 0 {
-		fmt.Fprintf(out, "Checked %s to %s: %d rows match their signatures.\n", utc(r.Log.First), utc(r.Log.Last), r.Log.Rows)
-		fmt.Fprintf(out, "Signing began at %s.\n", utc(r.Log.Since))
+		fmt.Fprintf(out, "Checked %s to %s: %d rows match their signatures.\n", cli.UTC(r.Log.First), cli.UTC(r.Log.Last), r.Log.Rows)
+		fmt.Fprintf(out, "Signing began at %s.\n", cli.UTC(r.Log.Since))
 	}
 	if r.Log.Unsigned > 0 {
 		fmt.Fprintf(out, "%d rows have no trusted signature.\n", r.Log.Unsigned)
@@ -81,7 +80,7 @@ func differenceRows(r *historyverify.Report) [][]string {
 		if d.ChangeRows {
 			fault += " change row"
 		}
-		rows = append(rows, []string{fault, namespace, utc(d.First), utc(d.Last), count})
+		rows = append(rows, []string{fault, namespace, cli.UTC(d.First), cli.UTC(d.Last), count})
 	}
 	return rows
 }
@@ -100,9 +99,9 @@ func inconclusiveReasons(r *historyverify.Report) (reasons []string) {
 		reason := printable.Escape(d.Message)
 		switch {
 		case d.Rows > 0:
-			reason += fmt.Sprintf(" (%d rows, %s to %s)", d.Rows, utc(d.First), utc(d.Last))
+			reason += fmt.Sprintf(" (%d rows, %s to %s)", d.Rows, cli.UTC(d.First), cli.UTC(d.Last))
 		case !d.First.IsZero():
-			reason += fmt.Sprintf(" (from %s)", utc(d.First))
+			reason += fmt.Sprintf(" (from %s)", cli.UTC(d.First))
 		}
 		reasons = append(reasons, reason)
 	}
@@ -136,5 +135,3 @@ func contrast(shown, made history.History) (string, string) {
 	}
 	return "other responses or findings", "see -o json"
 }
-
-func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }

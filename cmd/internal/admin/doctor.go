@@ -1,0 +1,183 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/cmd/version"
+	"github.com/mintlog/mintlog/mint/doctor"
+	"github.com/mintlog/mintlog/mint/enrolment"
+)
+
+const doctorTimeout = 2 * time.Minute
+
+// errSick ends a doctor that has found something that does not work.
+var errSick = errors.New("one or more checks failed: see the suggested fixes above")
+
+// doctorFlags say what is looked at, and with whose rights.
+type doctorFlags struct {
+	kubernetes connect.ClusterFlags
+	archive    connect.ArchiveFlags
+	stream     connect.NATSFlags
+	credential string
+	apiServers []string
+	wait       time.Duration
+	output     string
+
+	mintAddress, servingSecret string
+	metrics                    []string
+	timeout, retention         time.Duration
+}
+
+func doctorCommand() *cobra.Command {
+	f := &doctorFlags{wait: 35 * time.Second}
+	c := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check a running installation and suggest fixes",
+		Long: `doctor checks a running installation with your own permissions. Each check reports
+OK, WARN or FAIL and suggests a fix. It changes nothing, but its dry-run mint
+appears in the audit log. Of Secrets it reads only metadata, except for the mint
+server's TLS Secret.
+
+It exits with status 1 if any check fails. With --victorialogs, and --nats for an
+external stream, it identifies the component at which audit events stop.`,
+		Example: `  mintlog doctor --victorialogs http://victoria-logs:9428
+  mintlog doctor --victorialogs http://victoria-logs:9428 --nats nats://nats:4222 -o json`,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+	}
+	flags := c.Flags()
+	f.kubernetes.BindPerson(flags)
+	f.archive.Bind(flags)
+	f.archive.BindInsert(flags)
+	f.stream.Bind(flags)
+	cli.BindOutput(flags, &f.output)
+	flags.Var(cli.Text{Value: &f.credential, Check: isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT to use for the dry-run mint (default: any existing credential)")
+	flags.StringArrayVar(&f.apiServers, "apiserver", nil, "URL of a kube-apiserver, such as https://10.0.0.11:6443; repeat it to test each one (default: the endpoints of the kubernetes Service)")
+	flags.Var(cli.Duration{Value: &f.wait, Least: time.Second}, "wait", "how long to wait for the dry run's audit events; the audit webhook batches them for up to 30s")
+	flags.Var(cli.Duration{Value: &f.timeout, Least: time.Nanosecond}, "timeout", "time limit for all checks (default: five times --wait, at least 2m)")
+	flags.Var(cli.Duration{Value: &f.retention, Least: time.Minute}, "retention", "how long the archive must keep events (default: the mint server's --retention)")
+	flags.StringVar(&f.servingSecret, "serving-secret", "", "TLS Secret of the mint server (default: mintlog-mint-tls)")
+	flags.Var(cli.Text{Value: &f.mintAddress, Check: cli.IsAddress}, "mint-address", "host:port of the mint server, to check the certificate it serves instead of the one in its Secret")
+	flags.StringArrayVar(&f.metrics, "metrics", nil, "metrics URL of a component, to check its version, log format and webhook client certificates; repeatable (default: ingest pods, through kube-apiserver)")
+	f.kubernetes.BindDeprecatedIdentities(flags)
+	return cli.NoArguments(c)
+}
+
+func isCredential(given string) error {
+	namespace, name, _ := strings.Cut(given, "/")
+	return cli.Unless(namespace != "" && name != "" && !strings.ContainsAny(name, "/") && !strings.ContainsAny(given, "?#%"), "must have the form tenant-acme/postgres-orders.app")
+}
+
+func (f *doctorFlags) run(c *cobra.Command) (err error) {
+	ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(f.timeout, max(doctorTimeout, 5*f.wait)))
+	defer cancel()
+	p := connect.NewSession(slog.LevelError) // what becomes of the connection stands in the check's own words
+	defer func() { err = errors.Join(err, p.Close()) }()
+	o, err := f.options(ctx, p)
+	if err != nil {
+		return err
+	}
+	d, err := doctor.New(o)
+	if err != nil {
+		return err
+	}
+	results := d.Run(ctx, func(r doctor.Result, finished, of int) {
+		fmt.Fprintf(c.ErrOrStderr(), "[%d/%d] %s: %s after %.1fs\n", finished, of, r.Check, r.Verdict, r.Seconds)
+	})
+	verdict := doctor.OK
+	for _, r := range results {
+		verdict = verdict.Worse(r.Verdict)
+	}
+	if f.output == "json" {
+		err = printable.WriteJSON(c.OutOrStdout(), map[string]any{"verdict": verdict, "checks": results}, "    ")
+	} else {
+		err = printResults(c.OutOrStdout(), printable.Width(c.OutOrStdout()), results)
+	}
+	if verdict == doctor.Fail {
+		err = errors.Join(err, errSick)
+	}
+	return errors.Join(err, c.Context().Err())
+}
+
+// options are what the flags say, and what the installation says of itself.
+func (f *doctorFlags) options(ctx context.Context, p connect.Session) (o doctor.Options, err error) {
+	for _, one := range f.apiServers {
+		if u, err := url.Parse(one); err != nil || u.Host == "" || u.Scheme != "https" {
+			return o, errors.New("--apiserver must be a URL such as https://10.0.0.11:6443")
+		}
+	}
+	for _, one := range f.metrics {
+		if u, err := url.Parse(one); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return o, errors.New("--metrics must be a URL such as http://localhost:9404/metrics")
+		}
+	}
+	if err := errors.Join(f.stream.Validate(), f.archive.Validate()); err != nil {
+		return o, err
+	}
+	c, err := f.kubernetes.Connect("doctor")
+	if err != nil {
+		return o, err
+	}
+	mintlog, _ := c.Installation(ctx) // where it cannot be seen the checks look at the usual one, and say what is wrong
+	o = doctor.Options{Config: c.Config, Identities: enrolment.Usual, APIServers: f.apiServers, Wait: f.wait}
+	if found, err := f.kubernetes.FindIdentities(ctx, c); err == nil {
+		o.Identities = found
+	}
+	if o.Retention, err = time.ParseDuration(mintlog.Told["--retention"]); err != nil {
+		o.Retention = connect.DefaultRetention
+	}
+	o.Retention = cmp.Or(f.retention, o.Retention)
+	o.MintAddress, o.ServingSecret, o.Metrics, o.Version = f.mintAddress, f.servingSecret, f.metrics, version.Number()
+	o.Strict = cmp.Or(mintlog.Told["--attribution"], connect.Eventual) != connect.Eventual
+	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
+	o.FrontProxyNames = strings.FieldsFunc(mintlog.Told["--front-proxy-names"], func(r rune) bool { return r == ',' })
+	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
+	o.HasInsertURL = f.archive.Access.InsertURL != ""
+	if f.archive.URL != "" {
+		if o.Archive, err = f.archive.OpenOf(mintlog); err != nil {
+			return o, err
+		}
+	}
+	if f.stream.URL != "" {
+		o.Stream, err = f.stream.Open(ctx, p)
+	}
+	return o, err
+}
+
+func printResults(out io.Writer, width int, results []doctor.Result) error {
+	room := 0
+	if width > 0 {
+		for _, r := range results {
+			room = max(room, len(r.Check))
+		}
+		room = max(width-room-len("   VERDICT   "), 20)
+	}
+	rows := [][]string{{"CHECK", "VERDICT", "SEEN"}}
+	for _, r := range results {
+		name := r.Check
+		for _, f := range r.Findings {
+			lines := printable.Fold(printable.Escape(f.Seen), "", room)
+			if f.Mend != "" && f.Verdict != doctor.OK {
+				lines = append(lines, printable.Fold("fix: "+printable.Escape(f.Mend), "  ", room)...)
+			}
+			verdict := string(f.Verdict)
+			for _, line := range lines {
+				rows = append(rows, []string{name, verdict, line})
+				name, verdict = "", ""
+			}
+		}
+	}
+	return printable.WriteTable(out, rows)
+}

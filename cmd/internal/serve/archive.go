@@ -1,0 +1,125 @@
+package serve
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+func archiveCommand() *cobra.Command {
+	where, archive, keyFile, deadline := &connect.NATSFlags{}, &connect.ArchiveFlags{}, "", attribution.DefaultDeadline
+	c := running(&cobra.Command{
+		Use:   "archive",
+		Short: "Sign events from the stream and store them in VictoriaLogs",
+		Long: `archive writes every event to VictoriaLogs in signed batches, which "mintlog
+verify" checks. With --own-user it also derives one signed row per change, for
+queries and dashboards. While VictoriaLogs is down, events wait in the stream.
+It requires --nats and --victorialogs.`,
+		Example: `  mintlog archive --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --key-file archive.key`,
+	}, func(ctx context.Context, p runtime) ([]part, error) {
+		s, err := where.Open(ctx, p.Session)
+		if err != nil {
+			return nil, err
+		}
+		return archiveParts(p, archive, s, keyFile, deadline)
+	}, where, archive)
+	archive.BindInsert(c.Flags())
+	c.Flags().StringVar(&keyFile, "key-file", "", "file with the private signing key, created if missing; default: a new key at each start")
+	own := c.Flags().StringSlice("own-user", nil, "usernames of mintlog's components, so that archived rows say which writes are mintlog's; required for change rows")
+	c.Flags().Var(cli.Duration{Value: &deadline, Least: time.Second}, "attribution-deadline", "how long to wait for audit events before writing the change row of an inconclusive request")
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		return cli.Unless(len(*own) > 0 || !c.Flags().Changed("own-user"), "--own-user: must not be empty")
+	}
+	return c
+}
+
+func archiveParts(p runtime, f *connect.ArchiveFlags, s *stream.Stream, keyFile string, deadline time.Duration) ([]part, error) {
+	archived, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	key, err := signingKey(p, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("--key-file: %w", err)
+	}
+	own, _ := f.Flags.GetStringSlice("own-user") // "all" shares this flag with the projector
+	if len(own) == 0 {
+		p.Log.Warn("change rows are disabled: --own-user is not set")
+	}
+	archiver := archive.NewArchiver(archive.ArchiverOptions{
+		Archive: archived, Stream: s, Key: key, Own: attribution.Components(own), Deadline: deadline,
+		Log: p.Log.With("part", "archiver"), Registerer: p.Registry,
+	})
+	return []part{archiver.Run}, nil
+}
+
+func signingKey(p runtime, keyFile string) (ed25519.PrivateKey, error) {
+	if keyFile != "" {
+		return archive.OpenKey(keyFile)
+	}
+	public, private, err := ed25519.GenerateKey(nil)
+	p.Log.Warn("signing with a temporary key; set --key-file to keep one key across restarts", "publicKey", archive.EncodePublicKey(public))
+	return private, err
+}
+
+// unarchived takes out of the stream what it keeps for an archive that there is not: the stream would fill up, and stop.
+func unarchived(s *stream.Stream) []part {
+	var parts []part
+	loss := &unarchivedLoss{stream: s}
+	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents, stream.ArchiverAttempts} {
+		parts = append(parts, func(ctx context.Context) error {
+			return s.Consume(ctx, consumer, func(m *stream.Message) {
+				if loss.record(ctx, m.Event.RequestReceivedTimestamp) == nil {
+					_ = m.Ack() // it comes again otherwise
+				}
+			})
+		})
+	}
+	return parts
+}
+
+// An unarchivedLoss is the gap that grows in an existing archive while archiving is disabled.
+type unarchivedLoss struct {
+	stream *stream.Stream
+
+	mu           sync.Mutex
+	neverEnabled bool
+	recorded     gap.Gap
+}
+
+// record makes sure that the gap includes an event of that time. The gap reaches a minute to either side, so that most
+// events need no write.
+func (l *unarchivedLoss) record(ctx context.Context, at time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.neverEnabled || !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
+		return nil
+	}
+	g := gap.Gap{Source: gap.Archive + "disabled", Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
+	if l.recorded.Source != "" {
+		g = l.recorded.Join(g)
+	} else if _, _, err := l.stream.LastBatch(ctx); errors.Is(err, stream.ErrNotFound) {
+		l.neverEnabled = true
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if err := l.stream.RecordGap(ctx, g); err != nil {
+		return err
+	}
+	l.recorded = g
+	return nil
+}

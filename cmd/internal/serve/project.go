@@ -1,0 +1,72 @@
+package serve
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/mint/policyprobe"
+	"github.com/mintlog/mintlog/projector"
+	"github.com/mintlog/mintlog/projector/seals"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+// projectFlags say whose writes of account Secrets are the platform's own.
+type projectFlags struct {
+	own     []string
+	workers int
+}
+
+func (f *projectFlags) Bind(flags *pflag.FlagSet) {
+	flags.StringSliceVar(&f.own, "own-user", connect.OwnUsers("mintlog"), "usernames of mintlog's components; a Secret write by anyone else is reported as a direct write")
+	f.bindDeprecated(flags)
+}
+
+func (f *projectFlags) Validate() error {
+	return errors.Join(
+		cli.Unless(len(f.own) > 0, "--own-user must not be empty: every mint would be reported as a direct write"),
+		cli.Unless(f.workers > 0, "--projector-workers must be at least 1"),
+	)
+}
+
+func projectCommand() *cobra.Command {
+	kubernetes, where, house, project := &connect.ClusterFlags{}, &connect.NATSFlags{}, &houseFlags{}, &projectFlags{}
+	return running(&cobra.Command{
+		Use:   "project",
+		Short: "Write the history on each account Secret",
+		Long: `project consumes audit events from the stream, matches them with each account's
+ledger, and writes the resulting history to the account Secret. It requires
+--nats. List the usernames of all mintlog components in --own-user.`,
+		Example: `  mintlog project --nats nats://nats:4222`,
+	}, func(ctx context.Context, p runtime) ([]part, error) {
+		s, err := where.Open(ctx, p.Session)
+		if err != nil {
+			return nil, err
+		}
+		return project.parts(p, s, house, kubernetes)
+	}, kubernetes, where, house, project)
+}
+
+func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kubernetes *connect.ClusterFlags) ([]part, error) {
+	c, err := kubernetes.Connect("projector")
+	if err != nil {
+		return nil, err
+	}
+	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
+	return []part{
+		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
+		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold),
+	}, nil
+}
+
+// recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error) part {
+	recorder := &seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.Log}
+	recorder.Register(p.Registry)
+	return recorder.Run
+}
