@@ -36,9 +36,9 @@ func parse[T any](t *testing.T, text []byte) (value T) {
 
 func TestEveryKindOfReleasedItemHasACheck(t *testing.T) {
 	assert.ElementsMatch(t, slices.Collect(maps.Keys(surface.Released(t))), []string{
-		"mintlog", "metric", // in cmd/mintlog
+		"mintlog", "metric", // in cmd/mintlog and cmd/internal/serve
 		"mintlog-audit",                        // in cmd/mintlog-audit
-		"kubectl-credentials", "alias", "exit", // in cmd/kubectl-credentials
+		"kubectl-credentials", "alias", "exit", // in cmd/internal/plugin
 		"reason",    // in mint/controller and mint/kms
 		"fluentbit", // in cmd/fluentbit/abi
 		"value", "definition", "alert", "api", "webhook", "json", "env",
