@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/projector/internal/match"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
@@ -27,7 +28,7 @@ func (a Account) isDirectWrite(e event.Event, own []string) bool {
 func (a Account) confirmedWrites(events []event.Event, own []string) []event.Event {
 	return newest(history.MaxEntries, events, func(e event.Event) bool {
 		return e.Annotations[event.PasswordWrittenAnnotation] != "" && e.Outcome() == event.Succeeded &&
-			a.isDirectWrite(e, own) && attribution.CouldFollow(&e, a.Ledger.Oldest().At)
+			a.isDirectWrite(e, own) && match.CouldFollow(&e, a.Ledger.Oldest().At)
 	})
 }
 
@@ -60,7 +61,7 @@ func (a Account) directWrites(events []event.Event, own []string) (writes []anno
 		listed = a.readable(slices.Concat(listed, a.outOfBand(events, own)))
 	}
 	for _, e := range newest(history.MaxEntries, listed, func(event.Event) bool { return true }) {
-		writes = append(writes, annotation.Write{At: e.StageTimestamp, By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
+		writes = append(writes, annotation.Write{At: e.StageTimestamp, By: e.EffectiveUser(), ImpersonatedBy: match.Impersonator(&e)})
 	}
 	return writes
 }

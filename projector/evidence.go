@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/annotation"
-	"github.com/mintlog/mintlog/projector/internal/match"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -160,7 +160,7 @@ func (a Account) uncommitted(events []event.Event) []event.Event {
 	return newest(maxUncommitted, events, func(e event.Event) bool {
 		_, isRequest := e.Operation()
 		return isRequest && e.Outcome() == event.Succeeded && !a.Ledger.HasAuditID(e.AuditID) &&
-			attribution.Follows(&e, a.Ledger.Oldest().At)
+			match.Follows(&e, a.Ledger.Oldest().At)
 	})
 }
 
@@ -169,8 +169,7 @@ func (a Account) uncommitted(events []event.Event) []event.Event {
 func (a Account) commits(entry ledger.Entry, events []event.Event, own []string) []event.Event {
 	is := func(here bool) func(event.Event) bool {
 		return func(e event.Event) bool {
-			return e.AuditID == entry.AuditID && isOwn(e, own) && isCommit(e) && (e.ObjectRef.UID == a.UID) == here &&
-				attribution.CouldStore(&e, entry.At)
+			return match.FromLedger(a.Ledger, entry).StoredBy(&e) && isOwn(e, own) && isCommit(e) && (e.ObjectRef.UID == a.UID) == here
 		}
 	}
 	if here := newest(1, events, is(true)); len(here) > 0 {
@@ -183,7 +182,7 @@ func (a Account) commits(entry ledger.Entry, events []event.Event, own []string)
 func (a Account) outOfBand(events []event.Event, own []string) []event.Event {
 	seen := make(map[string]bool)
 	writes := newest(len(events), events, func(e event.Event) bool {
-		return a.isDirectWrite(e, own) && attribution.CouldFollow(&e, a.Ledger.Newest().At)
+		return a.isDirectWrite(e, own) && match.CouldFollow(&e, a.Ledger.Newest().At)
 	})
 	writes = slices.DeleteFunc(writes, func(e event.Event) bool {
 		again := seen[match.Actor(e)]

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/internal/annotation"
-	"github.com/mintlog/mintlog/projector/internal/match"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -81,7 +81,7 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 		attributed.Response = history.Unknown
 	}
 	if len(requests) == 1 {
-		attributed.ImpersonatedBy = attribution.Impersonator(&first)
+		attributed.ImpersonatedBy = match.Impersonator(&first)
 		return []history.Entry{attributed}, nil
 	}
 	conflict := finding(history.FindingConflict, fmt.Sprintf("The audit log has two requests that could be this operation: by %s, and by %s. "+
@@ -127,7 +127,7 @@ func (a Account) restored(events []event.Event, own []string) []history.Finding 
 func writers(writes []event.Event, own []string) []string {
 	var names []string
 	for _, write := range writes {
-		for _, name := range []string{write.EffectiveUser(), attribution.Impersonator(&write)} {
+		for _, name := range []string{write.EffectiveUser(), match.Impersonator(&write)} {
 			if name != "" && !attribution.Components(own).Has(name) && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
@@ -139,7 +139,7 @@ func writers(writes []event.Event, own []string) []string {
 // pairedWriters pairs each writer with their impersonator. Without impersonation the plain names say it all.
 func pairedWriters(writes []event.Event) (paired []history.Writer) {
 	for _, e := range writes {
-		paired = append(paired, history.Writer{By: e.EffectiveUser(), ImpersonatedBy: attribution.Impersonator(&e)})
+		paired = append(paired, history.Writer{By: e.EffectiveUser(), ImpersonatedBy: match.Impersonator(&e)})
 	}
 	if !slices.ContainsFunc(paired, func(w history.Writer) bool { return w.ImpersonatedBy != "" }) {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mintlog/mintlog/projector/internal/match"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"

@@ -7,46 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // An Entry is an operation in the ledger or the history of one account.
-type Entry struct {
-	Operation ledger.Operation
-	Revision  int64
-	At        time.Time // by the mint server's clock
-	AuditID   string    // empty if only the history was read
-	By        string    // empty if the history names nobody
-	// ImpersonatedBy and Succeeded matter only without AuditID. Succeeded means that the history reports a 2xx response.
-	ImpersonatedBy string
-	Succeeded      bool
-	Skewed         bool // At does not agree with the audit log's clock
-}
-
-// recordedBy reports whether an event of the entry's account can be its row. The Secret write suffices if the history
-// names nobody: then the archive has all that the history rests on.
-func (entry *Entry) recordedBy(e *event.Event) bool {
-	operation, isRequest := e.Operation()
-	switch {
-	case !e.Eligible() || entry.AuditID != "" && entry.AuditID != e.AuditID:
-		return false
-	case isRequest && operation != entry.Operation:
-		return false
-	case !isRequest && (entry.By != "" || !e.IsWrite() || e.Outcome() != event.Succeeded):
-		return false
-	case entry.AuditID != "":
-		return true
-	case !isRequest:
-		return attribution.CouldStore(e, entry.At)
-	case entry.Succeeded && e.Outcome() == event.Indeterminate:
-		return false
-	}
-	// A RequestReceived event names only the authenticated user.
-	sameUser := entry.By == "" || entry.By == e.EffectiveUser() || e.Stage == event.RequestReceived && entry.ImpersonatedBy == e.User.Username
-	return sameUser && (entry.Skewed || attribution.CouldCommitAt(e, entry.At))
-}
+type Entry match.Entry
 
 // Match returns, for each entry, the index of the event that records it, or -1. The events must concern the entries'
 // account. An event records at most one entry, so without audit IDs the caller must pass one event per request, and no
@@ -60,7 +28,7 @@ func Match(entries []Entry, events []event.Event) []int {
 	var candidates []candidate
 	for i := range entries {
 		for j := range events {
-			if e := &events[j]; entries[i].recordedBy(e) {
+			if e := &events[j]; match.Entry(entries[i]).RestsOn(e) {
 				candidates = append(candidates, candidate{i, j, e.Outcome(), e.RequestReceivedTimestamp.Sub(entries[i].At).Abs()})
 			}
 		}
@@ -99,8 +67,8 @@ func Match(entries []Entry, events []event.Event) []int {
 
 // Lacking returns the mints and revokes among the entries that none of the events records. See Match.
 func Lacking(entries []Entry, events []event.Event) (lacking []Entry) {
-	for i, match := range Match(entries, events) {
-		if match < 0 && !entries[i].Operation.ByPlatform() {
+	for i, index := range Match(entries, events) {
+		if index < 0 && !entries[i].Operation.ByPlatform() {
 			lacking = append(lacking, entries[i])
 		}
 	}

@@ -7,8 +7,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/projector"
-	"github.com/mintlog/mintlog/projector/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -306,11 +306,14 @@ func (c *comparison) entry(revision int64) (ledger.Entry, bool) {
 }
 
 // caller returns the user that the history names for a ledger entry, or "".
-func (c *comparison) caller(entry ledger.Entry) string {
+func (c *comparison) caller(entry ledger.Entry) string { return c.attributed(entry).By }
+
+// attributed returns what the history says about a ledger entry, which may be nothing.
+func (c *comparison) attributed(entry ledger.Entry) history.Entry {
 	if i := slices.IndexFunc(c.shown.Entries, func(h history.Entry) bool { return h.ID == entry.ID }); i >= 0 {
-		return c.shown.Entries[i].By
+		return c.shown.Entries[i]
 	}
-	return ""
+	return history.Entry{}
 }
 
 // explainByProjectorGap explains a history that lacks only events in an open gap of the projector.

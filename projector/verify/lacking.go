@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -61,7 +62,10 @@ func finalRequests(events []event.Event) []event.Event {
 func (c *comparison) lacking(events []event.Event) []coverage.Entry {
 	var entries []coverage.Entry
 	for _, entry := range c.ledger.Entries {
-		entries = append(entries, coverage.Entry{Operation: entry.Operation, Revision: entry.Revision, At: entry.At, AuditID: entry.AuditID, By: c.caller(entry)})
+		known := match.FromLedger(c.ledger, entry)
+		shown := c.attributed(entry)
+		known.By, known.ImpersonatedBy = shown.By, shown.ImpersonatedBy
+		entries = append(entries, coverage.Entry(known))
 	}
 	return coverage.Lacking(entries, events)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -28,6 +29,13 @@ type Operation struct {
 	Skewed             bool // At does not agree with the audit log
 }
 
+func (o Operation) entry() match.Entry {
+	return match.Entry{
+		Operation: o.Operation, At: o.At, By: o.By, ImpersonatedBy: o.ImpersonatedBy,
+		Succeeded: o.By != "" && !o.ResponseUnknown, Skewed: o.Skewed,
+	}
+}
+
 // MayBeDryRun reports whether the change is a user's deletion that the admission policy did not annotate. The audit
 // log alone records such a dry run like a real deletion.
 func (c *Change) MayBeDryRun() bool {
@@ -49,13 +57,16 @@ func (a *Account) correct(c *Change, logsCommits bool) {
 	}
 	var found, attributed, unattributed bool
 	for _, o := range a.Operations {
-		if Action(o.Operation) != c.Class.Action || !o.Skewed && !CouldCommitAt(&c.Event, o.At) {
+		entry := o.entry()
+		if !entry.Admits(&c.Event) {
 			continue
 		}
-		same := o.By == c.Event.EffectiveUser()
-		found = found || same || o.By == ""
-		unattributed = unattributed || o.By == ""
-		attributed = attributed || same && o.ResponseUnknown && o.ImpersonatedBy == Impersonator(&c.Event)
+		found = true
+		if o.By == "" {
+			unattributed = true
+		} else if o.ResponseUnknown && entry.Names(&c.Event) {
+			attributed = true
+		}
 	}
 	switch {
 	case c.Effect == EffectDone:

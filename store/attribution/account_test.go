@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
@@ -24,5 +25,31 @@ func TestClockSkewIsNotARestore(t *testing.T) {
 		change := NewChange(Record{Event: e, Class: Classify(&e, Identities{})})
 		(&Account{Operations: []Operation{c.newest}}).correct(change, true)
 		assert.Equal(t, c.want, change.Effect, name)
+	}
+}
+
+func TestAccountMatching(t *testing.T) {
+	jane := auditlog.Mint(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), 1)
+	at := jane.RequestReceivedTimestamp
+	root, padded, aborted := jane, jane, jane
+	root.User.Username, padded.User.Username = "root", "jane "
+	aborted.ResponseStatus = &event.ResponseStatus{Code: 503}
+	for name, c := range map[string]struct {
+		request event.Event
+		newest  Operation
+		want    Effect
+	}{
+		"outer white space":                 {padded, Operation{By: "jane"}, EffectDone},
+		"the entry is an impersonator's":    {jane, Operation{By: "jane", ImpersonatedBy: "root"}, EffectUndone},
+		"the impersonator's reception":      {auditlog.Received(root), Operation{By: "jane", ImpersonatedBy: "root", ResponseUnknown: true}, EffectDone},
+		"the entry is a successful request": {aborted, Operation{By: "jane"}, EffectFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			change := NewChange(Record{Event: c.request, Class: Classify(&c.request, Identities{})})
+			change.contested = true
+			c.newest.Operation, c.newest.At = ledger.Mint, at
+			(&Account{Operations: []Operation{c.newest, {Operation: ledger.Create, At: at.Add(-time.Hour)}}}).correct(change, true)
+			assert.Equal(t, c.want, change.Effect)
+		})
 	}
 }

@@ -3,6 +3,7 @@ package attribution
 import (
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -45,12 +46,7 @@ func (a Actor) Is(name string) bool {
 }
 
 // Impersonator returns the authenticated user if the request ran as someone else, otherwise "".
-func Impersonator(e *event.Event) string {
-	if e.User.Username != e.EffectiveUser() {
-		return e.User.Username
-	}
-	return ""
-}
+func Impersonator(e *event.Event) string { return match.Impersonator(e) }
 
 // Address returns the one source address that the client cannot choose. It may be a load balancer's.
 func Address(e *event.Event) string {

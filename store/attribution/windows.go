@@ -3,56 +3,31 @@ package attribution
 import (
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/store/ledger"
 )
 
 const (
 	// DefaultDeadline is how long the audit events of a request may take to arrive.
 	DefaultDeadline = 2 * time.Minute
 	// CommitBefore is how much earlier than its request a commit can be logged, by another kube-apiserver's clock.
-	CommitBefore = ledger.ClockSkew
+	CommitBefore = match.CommitBefore
 	// CommitAfter is how much later than its request a commit can be logged.
-	CommitAfter = ledger.RequestLimit + ledger.WriteBudget + ledger.ClockSkew
+	CommitAfter = match.CommitAfter
 )
 
 // CouldCommitAt reports whether a request can have been committed at a time taken from another machine's clock.
-func CouldCommitAt(request *event.Event, at time.Time) bool {
-	return !at.Before(request.RequestReceivedTimestamp.Add(-ledger.ClockSkew)) && !at.After(lastCommit(request).Add(ledger.ClockSkew))
-}
-
-// lastCommit returns the latest time at which a request can have been committed. A successful request was committed
-// before it ended. Any other may be committed up to the write budget later, because a client that disconnects does not
-// stop the mint server.
-func lastCommit(e *event.Event) time.Time {
-	end := e.StageTimestamp
-	if e.Stage == event.RequestReceived {
-		end = e.RequestReceivedTimestamp.Add(ledger.RequestLimit)
-	}
-	if end.Before(e.RequestReceivedTimestamp) {
-		end = e.RequestReceivedTimestamp
-	}
-	if e.Outcome() == event.Succeeded {
-		return end
-	}
-	return end.Add(ledger.WriteBudget)
-}
+func CouldCommitAt(request *event.Event, at time.Time) bool { return match.CouldCommitAt(request, at) }
 
 // CouldStore reports whether a Secret write is close enough in time to have stored a ledger entry.
-func CouldStore(write *event.Event, entryAt time.Time) bool {
-	return write.RequestReceivedTimestamp.Sub(entryAt).Abs() <= ledger.WriteBudget+ledger.ClockSkew
-}
+func CouldStore(write *event.Event, entryAt time.Time) bool { return match.CouldStore(write, entryAt) }
 
 // CouldFollow reports whether a request can have ended after a time taken from another machine's clock.
-func CouldFollow(e *event.Event, at time.Time) bool {
-	return e.StageTimestamp.After(at.Add(-ledger.ClockSkew))
-}
+func CouldFollow(e *event.Event, at time.Time) bool { return match.CouldFollow(e, at) }
 
 // Follows reports whether a request certainly began after a time taken from another machine's clock.
-func Follows(e *event.Event, at time.Time) bool {
-	return e.RequestReceivedTimestamp.After(at.Add(ledger.ClockSkew))
-}
+func Follows(e *event.Event, at time.Time) bool { return match.Follows(e, at) }
 
 // OpenGaps returns the open gaps that can hide requests received between start and end. A zero time is unbounded.
 func OpenGaps(gaps []gap.Gap, start, end time.Time) []gap.Gap {

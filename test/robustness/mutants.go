@@ -51,18 +51,18 @@ var (
 
 var mutants = []mutant{
 	{
-		"an event belongs to an operation if the audit id says so", "projector/internal/match/match.go",
-		"switch isCaller := book.Confirms(entry, e.EffectiveUser()); {", "switch isCaller := true; {",
+		"an event belongs to an operation if the audit id says so", "internal/match/match.go",
+		"isCaller := entry.isCaller(e)", "isCaller := true",
 		written(nil, from(byRoot, 0, underTheSameID), from(byJane, time.Second, underTheSameID, aborted)), "the warning Conflict",
 	},
 	{
-		"an event belongs to an operation at whatever time it was", "projector/internal/match/match.go",
+		"an event belongs to an operation at whatever time it was", "internal/match/match.go",
 		"case apart:", "case false:",
 		written(nil, from(asJane, 0, underTheSameID), from(byJane, 8*time.Second, underTheSameID, aborted)), "the warning Conflict",
 	},
 	{
 		"who acts for another is forgotten", "projector/fold.go",
-		"attributed.ImpersonatedBy = attribution.Impersonator(&first)", "",
+		"attributed.ImpersonatedBy = match.Impersonator(&first)", "",
 		written(nil, from(asJane, 0)), `names "jane" through ""`,
 	},
 	{

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -218,19 +219,18 @@ func (p *password) addReads(stored time.Time, add func(Action, string, time.Time
 
 // minted reports whether the subject requested an operation, according to the history or the log.
 func (p *password) minted(o attribution.Operation) bool {
-	return p.subject.is(attribution.Actor{User: cmp.Or(o.ImpersonatedBy, o.By), ActingAs: o.By}) || requested(p.myMints, o)
+	return p.subject.is(attribution.Actor{User: cmp.Or(o.ImpersonatedBy, o.By), ActingAs: o.By}) || requested(p.myMints, mintEntry(o).Admits)
 }
 
 // underAlias reports whether an operation has a username that the subject uses, and the log cannot say whose it was.
 func (p *password) underAlias(o attribution.Operation) bool {
-	return (p.aliases[o.By] || p.aliases[o.ImpersonatedBy]) && !requested(p.mints, o)
+	return (p.aliases[o.By] || p.aliases[o.ImpersonatedBy]) && !requested(p.mints, mintEntry(o).Names)
 }
 
-func requested(mints []*attribution.Change, o attribution.Operation) bool {
-	return slices.ContainsFunc(mints, func(c *attribution.Change) bool {
-		e := &c.Event
-		sameUser := o.By == e.EffectiveUser() && o.ImpersonatedBy == attribution.Impersonator(e) ||
-			e.Stage == event.RequestReceived && o.ImpersonatedBy == e.User.Username
-		return attribution.CouldCommitAt(e, o.At) && (o.By == "" || sameUser)
-	})
+func requested(mints []*attribution.Change, matches func(*event.Event) bool) bool {
+	return slices.ContainsFunc(mints, func(c *attribution.Change) bool { return matches(&c.Event) })
+}
+
+func mintEntry(o attribution.Operation) match.Entry {
+	return match.Entry{Operation: o.Operation, At: o.At, By: o.By, ImpersonatedBy: o.ImpersonatedBy, Skewed: o.Skewed}
 }

@@ -1,5 +1,3 @@
-// Package match finds the requests in the audit log that can have made a ledger entry.
-// Its functions take the eligible events of one account.
 package match
 
 import (
@@ -7,47 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // MaxCandidates is the number of requests kept for one entry, which is enough for a Conflict finding.
 const MaxCandidates = 2
-
-// A Relation says how closely an event matches a ledger entry. A greater one is closer.
-type Relation int
-
-const (
-	Unrelated      Relation = iota
-	OtherReceived           // another user's RequestReceived event, which does not show whether they impersonated the caller
-	Skewed                  // everything matches except the time
-	OtherUser               // a final event that names another user
-	CallerReceived          // the caller's RequestReceived event, which does not show whom the request ran as
-	Exact
-)
-
-// Relate compares an event with an entry of the ledger.
-func Relate(book ledger.Ledger, entry ledger.Entry, e event.Event) Relation {
-	if operation, ok := e.Operation(); !ok || operation != entry.Operation || e.AuditID != entry.AuditID {
-		return Unrelated
-	}
-	reception := e.Stage == event.RequestReceived
-	apart := !attribution.CouldCommitAt(&e, entry.At)
-	switch isCaller := book.Confirms(entry, e.EffectiveUser()); {
-	case !isCaller && reception && apart:
-		return Unrelated
-	case !isCaller && reception:
-		return OtherReceived
-	case !isCaller:
-		return OtherUser
-	case apart:
-		return Skewed
-	case reception:
-		return CallerReceived
-	}
-	return Exact
-}
 
 // Candidates returns the requests that match an entry most closely, one per actor. If no exact match succeeded, the
 // caller's unfinished requests count too, and others holds the RequestReceived events of other users: enough to include
@@ -94,8 +57,16 @@ func bestPerActor(requests []event.Event, limit int) []event.Event {
 
 // Actor names the user of a request together with their impersonator. Stored findings contain this text.
 func Actor(e event.Event) string {
-	if name := attribution.Impersonator(&e); name != "" {
+	if name := Impersonator(&e); name != "" {
 		return fmt.Sprintf("%q on behalf of %q", name, e.EffectiveUser())
 	}
 	return fmt.Sprintf("%q", e.EffectiveUser())
+}
+
+// Impersonator returns the authenticated user if the request ran as someone else, otherwise "".
+func Impersonator(e *event.Event) string {
+	if e.User.Username != e.EffectiveUser() {
+		return e.User.Username
+	}
+	return ""
 }
