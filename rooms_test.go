@@ -23,6 +23,7 @@ var forbidden = map[string][]string{
 	"ingest":    {module + "mint", module + "projector", module + "cmd", "k8s.io/"},
 	"projector": {module + "mint", module + "ingest", module + "cmd"},
 	"store":     {module + "mint", module + "ingest", module + "projector", module + "cmd", "k8s.io/", "sigs.k8s.io/"},
+	"internal":  {module + "mint", module + "ingest", module + "projector", module + "cmd"},
 }
 
 // typesOnly may import apimachinery, and no server or client: the kubectl plugin is built from it.
@@ -101,4 +102,41 @@ func TestTheAPITypesNeedNoServerAndNoClient(t *testing.T) {
 		return
 	}
 	t.Fatal("no package " + typesOnly)
+}
+
+func TestRootInternal(t *testing.T) {
+	const maxPackages = 7
+	// These have types and pure functions, and reach no server.
+	storeTypes := []string{"attribution", "event", "gap", "history", "ledger"}
+	var found []string
+	for _, p := range packages(t) {
+		if !strings.HasPrefix(p.ImportPath, module+"internal/") {
+			continue
+		}
+		found = append(found, p.ImportPath)
+		for _, dependency := range p.Deps {
+			if name, inStore := strings.CutPrefix(dependency, module+"store/"); inStore {
+				assert.Contains(t, storeTypes, name, "%s must not import %s", p.ImportPath, dependency)
+			}
+		}
+	}
+	assert.NotEmpty(t, found)
+	assert.LessOrEqual(t, len(found), maxPackages, "add to an existing package: %v", found)
+}
+
+func TestOfflineImports(t *testing.T) {
+	online := []string{"k8s.io/", "sigs.k8s.io/", "github.com/nats-io/", "net/http", "golang.org/x/net/http"}
+	offline := map[string]bool{module + "cmd/internal/cli": true, module + "cmd/mintlog-audit": true}
+	for _, p := range packages(t) {
+		if !offline[p.ImportPath] {
+			continue
+		}
+		delete(offline, p.ImportPath)
+		for _, dependency := range p.Deps {
+			for _, prefix := range online {
+				assert.False(t, strings.HasPrefix(dependency, prefix), "%s must not import %s", p.ImportPath, dependency)
+			}
+		}
+	}
+	assert.Empty(t, offline, "there are no such packages")
 }

@@ -4,7 +4,6 @@ package namedaccess
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typedrbacv1 "k8s.io/client-go/kubernetes/typed/rbac/v1"
 
-	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -53,25 +51,7 @@ func (g Grant) Names(secret string) bool {
 // Excludes reports whether the component has no access to the Secret.
 func (g Grant) Excludes(secret string) bool { return g.Exclusive && !g.Names(secret) }
 
-// SecretNames returns the sorted Secret names of accounts that are given as <accountset>.<user>.
-func SecretNames(accounts []string) ([]string, error) {
-	if len(accounts) == 0 {
-		return nil, errors.New("must name at least one account; mintlog unenroll removes all access")
-	}
-	var names []string
-	for _, account := range accounts {
-		set, user, ok := accountsecret.SplitCredential(account)
-		name, err := accountsecret.Name(set, user)
-		if !ok || err != nil {
-			return nil, fmt.Errorf(`%q must be ACCOUNTSET.USER in lower-case letters, digits and "-", such as orders.blue`, account)
-		}
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return slices.Compact(names), nil
-}
-
-// Accounts is the inverse of SecretNames.
+// Accounts is the inverse of accountsecret.Names.
 func Accounts(secrets []string) []string {
 	accounts := make([]string, len(secrets))
 	for i, name := range secrets {

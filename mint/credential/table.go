@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/mintlog/mintlog/internal/passwordage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/store/history"
 )
 
@@ -66,7 +66,7 @@ func engineState(c *v1alpha1.Credential) string {
 }
 
 func (s *Storage) lastChange(c *v1alpha1.Credential) string {
-	return s.age(passwordage.Of(c).Changed)
+	return s.age(client.AgeOf(c).Changed)
 }
 
 const unknown = "<unknown>"

@@ -113,7 +113,7 @@ func enrollAgain(e enrolment.Enrolment) string {
 		return "mintlog enroll " + e.Namespace
 	}
 	accounts := strings.Join(namedaccess.Accounts(e.Secrets), ",")
-	if _, err := namedaccess.SecretNames(namedaccess.Accounts(e.Secrets)); err != nil { // the Roles are missing, or were edited
+	if _, err := accountsecret.Names(namedaccess.Accounts(e.Secrets)); err != nil { // the Roles are missing, or were edited
 		accounts = "ACCOUNTS"
 	}
 	return "mintlog enroll " + e.Namespace + " --accounts " + accounts

@@ -19,6 +19,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
+	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
@@ -103,7 +104,7 @@ The command is idempotent.`,
 			if !c.Flags().Changed("accounts") {
 				return cmp.Or(someNamespaces(c, namespaces), cli.Unless(!add && f.output == "", "--add and --output require --accounts"))
 			}
-			if _, err := namedaccess.SecretNames(accounts); err != nil {
+			if _, err := accountsecret.Names(accounts); err != nil {
 				return fmt.Errorf("--accounts: %w", err)
 			}
 			return someNamespaces(c, namespaces)
@@ -143,7 +144,7 @@ The command is idempotent.`,
 }
 
 func printNamedAccess(out io.Writer, ids enrolment.Identities, namespace string, accounts []string) error {
-	secrets, err := namedaccess.SecretNames(accounts)
+	secrets, err := accountsecret.Names(accounts)
 	if err != nil {
 		return err
 	}

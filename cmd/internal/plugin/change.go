@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/passwordage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
 )
@@ -131,7 +130,7 @@ func (c *client) ifOverdue(ctx context.Context, t terminal, a call, limit ageLim
 		return nil, err
 	}
 	name, password := printable.Name(a.credential), current.Status.Password
-	switch known := passwordage.Of(&current); {
+	switch known := api.AgeOf(&current); {
 	case known.Overdue(t.now(), limit.Duration):
 		return api.Unchanged(&current), nil
 	case known.State == v1alpha1.AgeUnknown:

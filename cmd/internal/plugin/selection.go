@@ -15,8 +15,8 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/passwordage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -48,7 +48,7 @@ var sortKeys = []string{"age", "name", "user"}
 
 // holders returns the user who set the current password, or the candidates if it was written directly.
 func holders(c *v1alpha1.Credential) []v1alpha1.Writer {
-	if h := c.Status.History; len(h) > 0 && h[0].By != "" && !passwordage.Of(c).Overwritten {
+	if h := c.Status.History; len(h) > 0 && h[0].By != "" && !api.AgeOf(c).Overwritten {
 		return []v1alpha1.Writer{{By: h[0].By, ImpersonatedBy: h[0].ImpersonatedBy}}
 	}
 	return c.Status.Writers
@@ -63,7 +63,7 @@ func (s *selection) compare(a, b *v1alpha1.Credential) int {
 	order := 0
 	switch s.sortBy {
 	case "age":
-		x, y := passwordage.Of(a), passwordage.Of(b)
+		x, y := api.AgeOf(a), api.AgeOf(b)
 		states := []string{v1alpha1.AgeUnknown, v1alpha1.AgeKnown, v1alpha1.AgeNone}
 		order = cmp.Or(slices.Index(states, x.State)-slices.Index(states, y.State), x.Changed.Compare(y.Changed))
 	case "user":
@@ -106,7 +106,7 @@ func (s *selection) apply(t terminal, pages []page, table bool) ([]page, []*v1al
 			if json.Unmarshal(entry, into) != nil || c.Name == "" {
 				return nil, nil, other("", "the server's response has an entry that is not a credential")
 			}
-			switch age, users := passwordage.Of(c), holders(c); {
+			switch age, users := api.AgeOf(c), holders(c); {
 			case s.olderThan.text != "" && !age.MayBeOverdue(t.now(), s.olderThan.Duration):
 			case s.by == "" || slices.ContainsFunc(users, s.isUser):
 				selected, raw[c] = append(selected, c), entry
@@ -130,7 +130,7 @@ func (s *selection) apply(t terminal, pages []page, table bool) ([]page, []*v1al
 
 // passwordAge formats an age that is known.
 func passwordAge(c *v1alpha1.Credential, none string, format func(changed time.Time) string) string {
-	switch a := passwordage.Of(c); a.State {
+	switch a := api.AgeOf(c); a.State {
 	case v1alpha1.AgeKnown:
 		return format(a.Changed)
 	case v1alpha1.AgeNone:
@@ -153,7 +153,7 @@ func printCSV(out io.Writer, credentials []*v1alpha1.Credential, header bool, no
 		rows = append(rows, csvColumns)
 	}
 	for _, c := range credentials {
-		a, changed, newest, holder := passwordage.Of(c), "", v1alpha1.Operation{}, v1alpha1.Writer{}
+		a, changed, newest, holder := api.AgeOf(c), "", v1alpha1.Operation{}, v1alpha1.Writer{}
 		if !a.Changed.IsZero() {
 			changed = exact(a.Changed)
 		}

@@ -1,6 +1,4 @@
-// Package passwordage decides how old a password is and whether it is overdue. The API, the metrics and the plugin all
-// use it; the web UI, the dashboard and the alert compare its result with a threshold.
-package passwordage
+package client
 
 import (
 	"slices"
@@ -11,7 +9,8 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// An Age is what is known about the age of a stored password.
+// An Age is what is known about the age of a stored password. The API, the metrics and the plugin all use it; the web UI,
+// the dashboard and the alert compare it with a threshold.
 type Age struct {
 	// State is v1alpha1.AgeKnown, AgeUnknown or AgeNone.
 	State string
@@ -22,8 +21,8 @@ type Age struct {
 	Overwritten bool
 }
 
-// Of returns the age of a credential's password. It also works with the responses of servers before 0.4.0.
-func Of(c *v1alpha1.Credential) Age {
+// AgeOf returns the age of a credential's password. It also works with the responses of servers before 0.4.0.
+func AgeOf(c *v1alpha1.Credential) Age {
 	password := c.Status.Password
 	if password.At == nil { // the ledger is unreadable
 		return Age{State: v1alpha1.AgeUnknown}

@@ -1,4 +1,4 @@
-package passwordage
+package client
 
 import (
 	"testing"
@@ -45,7 +45,7 @@ func TestPasswordAge(t *testing.T) {
 		"only an older write":  {overwritten("Minted", 300*day), Age{State: "Unknown", Overwritten: true}, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			age := Of(&v1alpha1.Credential{Status: c.status})
+			age := AgeOf(&v1alpha1.Credential{Status: c.status})
 			assert.Equal(t, c.want, age)
 			assert.Equal(t, c.overdue, age.Overdue(now, limit))
 			assert.Equal(t, c.maybe, age.MayBeOverdue(now, limit))
