@@ -38,9 +38,10 @@ func (o Operation) entry() match.Entry {
 
 // MayBeDryRun reports whether the change is a user's deletion that the admission policy did not annotate. The audit
 // log alone records such a dry run like a real deletion.
-func (c *Change) MayBeDryRun() bool {
-	return c.Class.Action == ActionDelete && c.Class.Origin == OriginUser && c.Effect == EffectDone &&
-		c.Event.Annotations[event.PasswordWrittenAnnotation] == ""
+func (c *Change) MayBeDryRun() bool { return c.Effect == EffectDone && c.isUnannotatedDeletion() }
+
+func (c *Change) isUnannotatedDeletion() bool {
+	return c.Class.Action == ActionDelete && c.Class.Origin == OriginUser && c.Event.Annotations[event.PasswordWrittenAnnotation] == ""
 }
 
 func (c *Change) dependsOnAccount() bool {
@@ -49,12 +50,17 @@ func (c *Change) dependsOnAccount() bool {
 	return c.Effect != EffectRefused && c.Effect != EffectDryRun && (ours || kind == KindDelete || kind == KindBulkDelete)
 }
 
-// correct revises the effect of a request or a deletion.
+// correct adds what the account shows about a request or a deletion.
 func (a *Account) correct(c *Change, logsCommits bool) {
-	if !c.Class.IsRequest() {
-		a.correctDeletion(c)
-		return
+	if c.Class.IsRequest() {
+		a.addHistory(c, logsCommits)
+	} else {
+		c.evidence.survived = a.survived(c)
 	}
+	c.decide()
+}
+
+func (a *Account) addHistory(c *Change, logsCommits bool) {
 	var found, attributed, unattributed bool
 	for _, o := range a.Operations {
 		entry := o.entry()
@@ -68,18 +74,9 @@ func (a *Account) correct(c *Change, logsCommits bool) {
 			attributed = true
 		}
 	}
-	switch {
-	case c.Effect == EffectDone:
-		if !found && a.shouldList(c) && !a.awaitsEvent(c.Class.Action) {
-			c.Effect = EffectUndone
-		}
-	case attributed && (c.Commit != nil || c.uncertainCommit || c.contested || !logsCommits):
-		c.Effect = EffectDone
-	case unattributed:
-		c.Effect = EffectUnknown
-	case !found && !c.Pending && (c.contested || c.uncertainCommit) && a.shouldList(c):
-		c.Effect = EffectFailed
-	}
+	mayHaveCommit := c.Commit != nil || c.uncertainCommit || c.contested || !logsCommits
+	c.evidence.named, c.evidence.unattributed = attributed && mayHaveCommit, unattributed
+	c.evidence.unlisted, c.evidence.awaitsEvent = !found && a.shouldList(c), a.awaitsEvent(c.Class.Action)
 }
 
 // awaitsEvent reports whether the newest operation is of this kind and unattributed. If the clocks differ, a request at
@@ -100,15 +97,10 @@ func (a *Account) shouldList(c *Change) bool {
 	})
 }
 
-func (a *Account) correctDeletion(c *Change) {
-	survived := c.AccountUID() == a.UID || c.AccountUID() == "" && Follows(&c.Event, a.Created.Add(time.Second))
-	switch {
-	case !survived:
-	case c.Class.Kind() == KindBulkDelete:
-		c.Effect = EffectMissed
-	case c.MayBeDryRun():
-		c.Effect = EffectDryRun
-	case c.Effect == EffectDone:
-		c.Effect = EffectUndone
+// survived reports whether the account is the one that a deletion was for.
+func (a *Account) survived(c *Change) bool {
+	if c.AccountUID() == a.UID {
+		return true
 	}
+	return c.AccountUID() == "" && Follows(&c.Event, a.Created.Add(time.Second))
 }

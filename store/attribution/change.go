@@ -56,19 +56,13 @@ type Change struct {
 	claimed         bool // another change stands for it, as its request or as a better copy
 	contested       bool // several inconclusive requests could own one commit
 	uncertainCommit bool // mintlog tried to commit it, with an unknown result
+	evidence        evidence
 }
 
 // NewChange returns the change that one record describes by itself.
 func NewChange(r Record) *Change {
-	c := &Change{Record: r, Effect: EffectUnknown}
-	switch outcome := r.Class.Outcome; {
-	case outcome == Refused:
-		c.Effect = EffectRefused
-	case outcome == DryRun:
-		c.Effect = EffectDryRun
-	case outcome == Succeeded && r.Class.Action != ActionDeleteUnknown:
-		c.Effect = EffectDone
-	}
+	c := &Change{Record: r}
+	c.decide()
 	return c
 }
 

@@ -121,17 +121,13 @@ func (j *Joiner) emit() error {
 	if c.isNoise() || j.options.Wanted != nil && !j.options.Wanted(&c.Event) {
 		return nil
 	}
+	c.evidence.writtenLater = survived
 	j.conclude(c)
-	if survived && c.MayBeDryRun() {
-		c.Effect = EffectDryRun
-	}
 	if j.options.Account != nil && c.dependsOnAccount() {
 		if account := j.options.Account(&c.Event); account != nil {
+			c.evidence.accountLags = j.options.Now.Sub(c.Event.StageTimestamp) < accountLag
 			account.correct(c, j.logsCommits)
 		}
-	}
-	if c.Effect == EffectUndone && j.options.Now.Sub(c.Event.StageTimestamp) < accountLag {
-		c.Effect = EffectDone
 	}
 	return j.handle(c)
 }
@@ -142,21 +138,17 @@ func (c *Change) isNoise() bool {
 	return kind == KindHousekeeping || (c.ByPlatform() || kind == KindCommit) && c.Class.Outcome != Succeeded
 }
 
-// conclude decides the effect of a request whose response proves nothing. Until the deadline, a commit may still turn
+// conclude adds what the log shows about the commit of a request. Until the deadline, a commit may still turn
 // out to belong to another request with the same audit ID.
 func (j *Joiner) conclude(c *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
 	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
-	if _, ours := c.Event.Operation(); !ours || c.Effect != EffectUnknown || c.Pending || c.contested {
-		return
-	}
-	switch {
-	case c.Commit != nil:
-		c.Effect = EffectDone
-	case !c.InGap && !c.uncertainCommit:
-		c.Effect = EffectFailed
-	}
+	_, ours := c.Event.Operation()
+	settled := ours && !c.Pending && !c.contested
+	c.evidence.committed = settled && c.Commit != nil
+	c.evidence.neverCommitted = settled && c.Commit == nil && !c.InGap && !c.uncertainCommit
+	c.decide()
 }
 
 // pair joins c with its commit or its request, among the changes that share its key.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -260,34 +261,42 @@ func (r *Row) nameFromHistory() {
 	}
 }
 
-// conclude revises a row by its entry and by the coverage of its time.
+// conclude adds what a row's entry and the coverage of its time show.
 func (c *Checker) conclude(r *Row) {
-	at, unproven := r.at(), r.Effect == attribution.EffectFailed || r.Effect == attribution.EffectUnknown
-	missing := func(before, after time.Duration) bool {
-		_, found := c.Coverage.Explain(at.Add(-before), at.Add(after))
-		return found
+	if r.HistoryOnly {
+		return
 	}
+	at := r.at()
 	namespace, credential := r.Event.Account()
 	a := c.accounts[[2]string{namespace, credential}]
-	switch {
-	case r.HistoryOnly:
-	case r.Class.Kind() == attribution.KindCommit:
-		r.InGap = r.InGap || missing(ledger.WriteBudget+ledger.ClockSkew, 0)
-	case r.Entry != nil && r.Entry.By != "" && (unproven || r.Class.Outcome == attribution.Received):
-		if r.Effect = attribution.EffectDone; r.Class.Outcome == attribution.Received && r.Event.User.Username == r.Entry.ImpersonatedBy {
-			r.nameFromHistory()
-		}
-	case r.Effect != attribution.EffectFailed:
-	case r.Entry != nil, missing(-time.Millisecond, attribution.CommitAfter):
-		r.Effect = attribution.EffectUnknown
-	case r.Class.Outcome == attribution.Received && c.Lookup != nil && !a.reaches(at):
-		r.Effect = attribution.EffectUnknown // its final event is missing, so its commit may be too
+	if r.Class.Kind() == attribution.KindCommit {
+		r.InGap = r.InGap || c.lacks(at.Add(-ledger.WriteBudget-ledger.ClockSkew), at)
 	}
-	if a != nil && a.unbounded != nil && !r.HistoryOnly && r.Class.IsRequest() && r.Effect == attribution.EffectDone && at.Before(a.unbounded.From) {
+	if !r.Class.IsRequest() {
+		return
+	}
+	onlyReceived := r.Class.Outcome == attribution.Received // its final event is missing, so its commit may be too
+	beyondHistory := onlyReceived && c.Lookup != nil && !a.reaches(at)
+	attributed := r.Entry != nil && r.Entry.By != ""
+	//lint:ignore SA1019 it is deprecated only for other modules
+	r.Corroborate(match.Corroboration{
+		Listed: r.Entry != nil, Attributed: attributed,
+		Uncovered: beyondHistory || c.lacks(at.Add(time.Millisecond), at.Add(attribution.CommitAfter)),
+	})
+	if attributed && onlyReceived && r.Event.User.Username == r.Entry.ImpersonatedBy {
+		r.nameFromHistory()
+	}
+	if a != nil && a.unbounded != nil && r.Effect == attribution.EffectDone && at.Before(a.unbounded.From) {
 		a.unbounded.From = at
 		c.Coverage.Exclude(*a.unbounded)
 		a.unbounded = nil
 	}
+}
+
+// lacks reports whether a part of a period is not covered.
+func (c *Checker) lacks(from, until time.Time) bool {
+	_, found := c.Coverage.Explain(from, until)
+	return found
 }
 
 // reaches reports whether the history would list an operation of that time.

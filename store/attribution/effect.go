@@ -1,0 +1,82 @@
+package attribution
+
+import "github.com/mintlog/mintlog/internal/match"
+
+// evidence is what is known about a change beyond its own record. The Joiner, an Account and a reader each add facts to
+// it. Only decide turns them into an Effect.
+type evidence struct {
+	// From the log.
+	committed      bool // it has a commit that no other request can own
+	neverCommitted bool // it is complete, and has no commit
+	writtenLater   bool // a newer change wrote the same Secret
+
+	// From the account.
+	accountLags  bool // it may not show the change yet
+	named        bool // an entry names this request, and the log does not speak against it
+	unattributed bool // an entry that names nobody may be this request's
+	unlisted     bool // the history would list the request if it was done, and does not
+	awaitsEvent  bool // the newest entry may be this request's, if the clocks differ
+	survived     bool // the account is the one that a deletion was for
+
+	match.Corroboration
+}
+
+// Corroborate decides the effect again, with what a reader has found out.
+//
+// Deprecated: Other modules cannot create its argument. Use JoinOptions.Account.
+func (c *Change) Corroborate(found match.Corroboration) {
+	c.evidence.Corroboration = found
+	c.decide()
+}
+
+// decide sets the Effect from the record and the evidence. It never reads an earlier Effect.
+func (c *Change) decide() {
+	switch {
+	case c.Class.Outcome == Refused:
+		c.Effect = EffectRefused
+	case c.Class.Outcome == DryRun:
+		c.Effect = EffectDryRun
+	case c.Class.IsRequest():
+		c.Effect = c.requestEffect()
+	default:
+		c.Effect = c.writeEffect()
+	}
+}
+
+// requestEffect returns the effect of a mint or a revoke.
+func (c *Change) requestEffect() Effect {
+	e := &c.evidence
+	doneByLog := c.Class.Outcome == Succeeded || e.committed
+	lostByRestore := e.unlisted && !e.awaitsEvent && !e.accountLags
+	commitInDoubt := c.contested || c.uncertainCommit
+	ruledOutByHistory := commitInDoubt && e.unlisted && !c.Pending
+	switch {
+	case doneByLog && lostByRestore:
+		return EffectUndone
+	case doneByLog, e.named, e.Attributed:
+		return EffectDone
+	case e.unattributed, e.Listed, e.Uncovered:
+		return EffectUnknown
+	case e.neverCommitted, ruledOutByHistory:
+		return EffectFailed
+	}
+	return EffectUnknown
+}
+
+// writeEffect returns the effect of any other request, such as a write or a deletion of the Secret.
+func (c *Change) writeEffect() Effect {
+	e := &c.evidence
+	done := c.Class.Outcome == Succeeded && c.Class.Action != ActionDeleteUnknown
+	outlived := e.writtenLater || e.survived
+	switch {
+	case e.survived && c.Class.Kind() == KindBulkDelete:
+		return EffectMissed
+	case !done:
+		return EffectUnknown
+	case outlived && c.isUnannotatedDeletion():
+		return EffectDryRun
+	case e.survived && !e.accountLags:
+		return EffectUndone
+	}
+	return EffectDone
+}
