@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/exposure"
 	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
@@ -34,7 +35,7 @@ clouds and log stores. It reads only the files that you name.`,
 		SilenceErrors: true,
 	}
 	root.PersistentPreRun = cli.WarnRepeated
-	root.AddCommand(who.Command(nil), exposureCommand(), logfile.CheckCommand("mintlog-audit"), &cobra.Command{
+	root.AddCommand(who.Command(nil), exposure.Command(nil), logfile.CheckCommand("mintlog-audit"), &cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the commit",
 		Args:  cobra.NoArgs,

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"flag"
 	"os"
@@ -15,10 +16,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/audit/live"
 	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
@@ -68,12 +72,19 @@ func changesOfANight(t *testing.T) string {
 	return server
 }
 
+// A completeArchive covers all times.
+type completeArchive struct{ audit.Source }
+
+func (completeArchive) Coverage(context.Context, change.Query, time.Time) (audit.Coverage, error) {
+	return audit.Coverage{}, nil
+}
+
 // asked is what who prints about that night.
 func asked(t *testing.T, server, output string, width int, f who.Options) string {
 	t.Helper()
 	var out bytes.Buffer
 	f.Output = output
-	source := &whoArchive{archived: archive.New(server, archive.DefaultCluster, nil)}
+	source := completeArchive{&live.Source{Archive: archive.New(server, archive.DefaultCluster, nil), Record: &seals.Record{}}}
 	s := &who.Search{Options: &f, Source: source, Out: &out, Progress: t.Output(), Width: width, Now: night}
 	start, end, err := cli.Between(f.Since, f.Until, night)
 	require.NoError(t, err)

@@ -12,7 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/admin"
+	"github.com/mintlog/mintlog/cmd/internal/audit/exposure"
+	"github.com/mintlog/mintlog/cmd/internal/audit/live"
 	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/serve"
 	"github.com/mintlog/mintlog/cmd/printable"
@@ -50,7 +53,7 @@ kubectl credentials --help.`,
 		SilenceErrors: true,
 	}
 	root.PersistentPreRun = cli.WarnRepeated
-	addGroup(root, "Audit Commands:", whoCommand(), exposureCommand(), verify.Command())
+	addGroup(root, "Audit Commands:", who.Command(live.ForWho()), exposure.Command(live.ForExposure()), verify.Command())
 	administration := addGroup(root, "Administration Commands:", append(admin.Commands(), versionCommand())...)
 	root.SetHelpCommandGroupID(administration)
 	root.SetCompletionCommandGroupID(administration)

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/live"
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -21,7 +23,7 @@ import (
 // runWho runs who with arguments that contain no spaces.
 func runWho(t *testing.T, arguments string) (stdout, stderr string, err error) {
 	var out, notes bytes.Buffer
-	c := whoCommand()
+	c := who.Command(live.ForWho())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetOut(&out)
 	c.SetErr(&notes)

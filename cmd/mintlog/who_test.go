@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/live"
+	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -74,7 +76,7 @@ func TestWhoOnAnArchive(t *testing.T) {
 		{"--operation Mint --limit 1 -o csv", `TIME,NAMESPACE,.*\n(.*\n)?.*,Mint,admin-role,`, "root"},
 	} {
 		var out bytes.Buffer
-		command := whoCommand()
+		command := who.Command(live.ForWho())
 		command.SetOut(&out)
 		command.SetErr(&out)
 		command.SetArgs(strings.Fields(c.arguments + " --victorialogs=" + server))
@@ -101,7 +103,7 @@ func TestWhoFollowPrintsEachChangeOnceOldestFirst(t *testing.T) {
 	out, err := os.Create(filepath.Join(t.TempDir(), "out"))
 	require.NoError(t, err)
 	defer out.Close()
-	command := whoCommand()
+	command := who.Command(live.ForWho())
 	command.SetOut(out)
 	command.SetErr(t.Output())
 	command.SetArgs([]string{"--follow", "-o=csv", "--victorialogs=" + server})

@@ -3,13 +3,12 @@
 package exposure
 
 import (
-	"hash/maphash"
 	"regexp"
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -59,19 +58,13 @@ type write struct {
 // stillOpen ends a request whose final event is missing. Such a watch may deliver every later value.
 var stillOpen = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// A Collector takes events in any order, with duplicates and at any stage.
+// A Collector is the audit.Collector of what a subject has seen, and of what has changed since.
 type Collector struct {
-	// FirstRead and LastRead span the gets and lists of any Secret by anyone.
-	FirstRead, LastRead time.Time
-
 	subject  Subject
 	since    time.Time
 	hasEvent bool            // of the subject
 	aliases  map[string]bool // usernames that the subject may share with others
-
-	seed       maphash.Seed
-	finished   map[uint64]bool
-	unfinished map[uint64]event.Event
+	hasReads bool            // gets or lists of any Secret, by anyone
 
 	seen, maybeSeen  map[object]sight
 	written, deleted map[object]write
@@ -82,47 +75,39 @@ type Collector struct {
 func NewCollector(subject Subject, since time.Time) *Collector {
 	return &Collector{
 		subject: subject, since: since, aliases: map[string]bool{},
-		seed: maphash.MakeSeed(), finished: map[uint64]bool{}, unfinished: map[uint64]event.Event{},
 		seen: map[object]sight{}, maybeSeen: map[object]sight{}, written: map[object]write{}, deleted: map[object]write{},
 	}
 }
 
-// Add takes any event.
-func (c *Collector) Add(e event.Event) {
-	if e.ObjectRef == nil {
-		return
+// Observe notes everyone's changes, and selects the subject's requests that can lead to a Secret.
+func (c *Collector) Observe(e *event.Event) bool {
+	if attribution.Relevant(e) {
+		c.accountEvents = append(c.accountEvents, *e)
 	}
-	if attribution.Relevant(&e) {
-		c.accountEvents = append(c.accountEvents, e)
-	}
-	mine := c.subject.sent(&e)
-	if mine {
-		c.hasEvent = true
-		c.addAlias(attribution.ActorOf(&e))
-	}
+	c.hasReads = c.hasReads || audit.IsGetOrListOfSecrets(e)
 	isSecret := e.ObjectRef.APIGroup == "" && e.ObjectRef.Resource == "secrets"
 	if isSecret {
-		c.addSecretRequest(&e)
+		c.addWrite(e)
 	}
-	if _, route := routeOf(&e); !mine || !isSecret && route == "" {
-		return
+	if !c.subject.sent(e) {
+		return false
 	}
-	// A client can reuse an audit ID, but cannot choose the time of reception.
-	type request struct {
-		auditID, verb, namespace, name string
-		at                             int64
-	}
-	id := request{e.AuditID, e.Verb, e.ObjectRef.Namespace, e.ObjectRef.Name, e.RequestReceivedTimestamp.UnixMicro()}
-	if e.Verb == "create" {
-		id.name = "" // RequestReceived precedes the decoding of the body
-	}
-	switch key := maphash.Comparable(c.seed, id); {
-	case e.Stage == event.ResponseComplete || e.Stage == event.Panic:
-		c.finished[key] = true
-		delete(c.unfinished, key)
-		c.addSight(&e, e.StageTimestamp)
-	case !c.finished[key] && (e.Stage != event.RequestReceived || c.unfinished[key].Stage == ""):
-		c.unfinished[key] = e
+	c.hasEvent = true
+	c.addAlias(attribution.ActorOf(e))
+	_, route := routeOf(e)
+	return isSecret || route != ""
+}
+
+// Add takes a request of the subject.
+func (c *Collector) Add(r *audit.Request) {
+	e := &r.Event
+	switch {
+	case r.Finished():
+		c.addSight(e, e.StageTimestamp)
+	case e.Verb == "watch":
+		c.addSight(e, stillOpen)
+	default:
+		c.addSight(e, e.StageTimestamp.Add(attribution.CommitAfter))
 	}
 }
 
@@ -137,17 +122,9 @@ func (c *Collector) addAlias(a attribution.Actor) {
 	}
 }
 
-func (c *Collector) addSecretRequest(e *event.Event) {
+func (c *Collector) addWrite(e *event.Event) {
 	at := e.RequestReceivedTimestamp
-	if e.Verb == "get" || e.Verb == "list" {
-		if c.FirstRead.IsZero() || at.Before(c.FirstRead) {
-			c.FirstRead = at
-		}
-		if at.After(c.LastRead) {
-			c.LastRead = at
-		}
-	}
-	if attribution.OutcomeOf(e) != attribution.Succeeded || secretaccess.Of(e) != secretaccess.Write {
+	if attribution.OutcomeOf(e) != attribution.Succeeded || audit.AccessOf(e) != audit.Write {
 		return
 	}
 	writes, key := c.written, object{Secret, e.ObjectRef.Namespace, e.ObjectRef.Name}
@@ -176,13 +153,13 @@ func routeOf(e *event.Event) (Kind, string) {
 }
 
 // accessName returns Row.Access for a Secret request. A write returns the value, and a dry run or a deletion can.
-func accessName(verb string, access secretaccess.Access) string {
+func accessName(verb string, access audit.Access) string {
 	switch {
 	case verb == "list", verb == "watch":
 		return verb + "ed"
 	case verb == "deletecollection":
 		return verb
-	case access == secretaccess.Read, access == secretaccess.PossibleRead:
+	case access == audit.Read, access == audit.PossibleRead:
 		return "read"
 	case verb == "delete":
 		return "deleted"
@@ -192,7 +169,7 @@ func accessName(verb string, access secretaccess.Access) string {
 
 func (c *Collector) addSight(e *event.Event, until time.Time) {
 	sights, key := c.maybeSeen, object{Secret, e.ObjectRef.Namespace, e.ObjectRef.Name}
-	access := secretaccess.Of(e)
+	access := audit.AccessOf(e)
 	s := sight{accessName(e.Verb, access), e.RequestReceivedTimestamp, until}
 	switch {
 	case access == "":
@@ -202,22 +179,10 @@ func (c *Collector) addSight(e *event.Event, until time.Time) {
 		}
 	case e.Verb == "create" && key.name == "":
 		key.kind = GeneratedSecret
-	case access == secretaccess.Read, access == secretaccess.Write && s.access == "wrote":
+	case access == audit.Read, access == audit.Write && s.access == "wrote":
 		sights = c.seen
 	}
 	if last := sights[key]; !until.Before(c.since) && (until.After(last.until) || until.Equal(last.until) && s.at.After(last.at)) {
 		sights[key] = s
 	}
-}
-
-// finish records the requests that have no final event.
-func (c *Collector) finish() {
-	for _, e := range c.unfinished {
-		until := e.StageTimestamp.Add(attribution.CommitAfter)
-		if e.Verb == "watch" {
-			until = stillOpen
-		}
-		c.addSight(&e, until)
-	}
-	clear(c.unfinished)
 }

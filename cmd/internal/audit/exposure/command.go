@@ -1,7 +1,6 @@
 package exposure
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
-	"github.com/mintlog/mintlog/store/event"
 )
 
 // A Search is one run of the command.
@@ -26,7 +25,7 @@ type Search struct {
 	Logs       []string
 	Namespace  string
 	Since, Now time.Time
-	Accounts   []Account
+	Accounts   []*audit.Account
 	Own        attribution.Identities // replaced by --own-user
 
 	command    *cobra.Command
@@ -36,9 +35,20 @@ type Search struct {
 	incomplete error // a log file is damaged
 }
 
-// Command returns the exposure command. It reads the files of --log, and then calls otherSources, which sources describes.
-func Command(program, sources string, otherSources func(context.Context, *Search) error) *cobra.Command {
-	s := &Search{output: "table", Own: attribution.InNamespace("mintlog")}
+const (
+	offlineSources = `It reads only the files of --log. mintlog exposure also checks current passwords.`
+	liveSources    = `Current passwords come from the Credential view, with your permissions, and reads
+from --log or else VictoriaLogs. mintlog does not archive reads: VictoriaLogs
+has them only if the platform's own pipeline stores them.`
+)
+
+// Command returns the exposure command. If cluster is nil, it reads only log files.
+func Command(cluster audit.Cluster) *cobra.Command {
+	program, sources := "mintlog", liveSources
+	if cluster == nil {
+		program, sources = "mintlog-audit", offlineSources
+	}
+	s := &Search{output: "table", Own: attribution.InNamespace(audit.DefaultNamespace)}
 	var since cli.TimeFlag
 	s.command = &cobra.Command{
 		Use:   "exposure USER | --token ID",
@@ -67,10 +77,7 @@ a period that could not be searched.
 				return errors.New("--since must not be in the future")
 			}
 			s.Collector, s.Coverage.From = NewCollector(s.Subject, s.Since), s.Since
-			if err := s.readLogs(c.Context()); err != nil {
-				return err
-			}
-			if err := otherSources(c.Context(), s); err != nil {
+			if err := s.readSources(c.Context(), cluster); err != nil {
 				return err
 			}
 			return s.finishReport()
@@ -84,42 +91,11 @@ a period that could not be searched.
 	flags.VarP(cli.Text{Value: &s.output, Check: cli.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json or csv")
 	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, or if a source or period is not covered")
 	flags.StringSliceVar(&s.ownUsers, "own-user", nil, "usernames of mintlog's components; default: all ServiceAccounts in mintlog's namespace")
+	if cluster != nil {
+		cluster.Bind(flags)
+	}
+	logfile.BindCluster(flags)
 	return s.command
-}
-
-func (s *Search) readLogs(ctx context.Context) error {
-	if len(s.Logs) == 0 {
-		return nil
-	}
-	progress := s.command.ErrOrStderr()
-	logs, err := logfile.Read(ctx, logfile.Request{
-		Paths: s.Logs, Cluster: logfile.Cluster(s.command.Flags()), Stdin: s.command.InOrStdin(), Progress: progress, From: s.Since, Now: s.Now,
-		Warn:      func(format string, a ...any) { fmt.Fprintf(progress, format+"\n", a...) },
-		Selection: &logfile.Selection{Words: []string{"secrets", event.Resource, s.Word()}, Match: func(*event.Event) bool { return true }},
-		Event:     func(e event.Event, _ string) { s.Add(e) },
-	})
-	if err != nil {
-		return err
-	}
-	if len(logs.Clusters) > 1 { // a write in one would seem to replace a value in another
-		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(logs.Clusters, ", "))
-	}
-	logs.NoteSecretPolicy(true)
-	s.Exclude(logs.Coverage.Missing...)
-	s.Notes, s.incomplete = append(s.Notes, logs.Text(s.Now.Location())), logs.Incomplete
-	return nil
-}
-
-// Exclude records what a source cannot speak for.
-func (s *Search) Exclude(spans ...coverage.Span) {
-	for _, span := range spans {
-		s.Coverage.Exclude(span)
-	}
-}
-
-// NotChecked records that a source could not be read.
-func (s *Search) NotChecked(detail string, err error) {
-	s.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: detail + ": " + strings.TrimSuffix(err.Error(), ".")})
 }
 
 func (s *Search) finishReport() error {
@@ -135,10 +111,10 @@ func (s *Search) finishReport() error {
 	}
 	switch {
 	case !s.hasEvent && s.Token != "":
-		s.NotChecked("passwords that were minted with this token are unknown", errors.New("no request with it was found, so its user is unknown"))
+		s.exclude(audit.NotChecked("passwords that were minted with this token are unknown", errors.New("no request with it was found, so its user is unknown")))
 	case !s.hasEvent && replaced == 0 && !slices.ContainsFunc(rows, func(r Row) bool { return r.Action == Rotate }):
 		s.Notes = append(s.Notes, "Found no request by "+printable.Word(s.User)+". Check that this is the name in the audit log.")
-	case !s.FirstRead.IsZero() && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
+	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}
 	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -29,9 +31,31 @@ func logOf(t *testing.T, events ...event.Event) string {
 	return log.String()
 }
 
-func run(log string, accounts []Account, arguments ...string) (string, error) {
+// A fixedView is a cluster that shows the given accounts.
+type fixedView struct {
+	audit.Cluster
+	accounts []*audit.Account
+}
+
+func (fixedView) Bind(*pflag.FlagSet)         {}
+func (fixedView) Validate() error             { return nil }
+func (v fixedView) View() (audit.View, error) { return listed{accounts: v.accounts}, nil }
+func (fixedView) Find(context.Context) (audit.Settings, error) {
+	return audit.Settings{Namespace: audit.DefaultNamespace}, nil
+}
+
+type listed struct {
+	audit.View
+	accounts []*audit.Account
+}
+
+func (l listed) List(context.Context, string, string) ([]*audit.Account, []string, error) {
+	return l.accounts, nil, nil
+}
+
+func run(log string, accounts []*audit.Account, arguments ...string) (string, error) {
 	var out bytes.Buffer
-	c := Command("mintlog", "", func(_ context.Context, s *Search) error { s.Accounts = accounts; return nil })
+	c := Command(fixedView{accounts: accounts})
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs(append(arguments, "--log=-"))
 	c.SetIn(strings.NewReader(log))
@@ -51,12 +75,12 @@ func TestCommand(t *testing.T) {
 		newEvent(jane, at(5), "create", secretRef("billing", ""), 201),
 		newEvent(jane, at(6), "get", secretRef("shop", "stripe-key"), 200),
 	)
-	mint := func(hour int, by string) attribution.Operation {
-		return attribution.Operation{Operation: ledger.Mint, At: at(hour), By: by}
+	mint := func(hour int, by string) audit.Entry {
+		return audit.Entry{Entry: coverage.Entry{Operation: ledger.Mint, At: at(hour), By: by}}
 	}
-	accounts := []Account{
-		{Namespace: "shop", Name: "orders.blue", ID: "b1", Hashed: true, Operations: []attribution.Operation{mint(9, "jane"), mint(8, "jane")}},
-		{Namespace: "shop", Name: "orders.green", ID: "c2", Hashed: true, NotApplied: true, Operations: []attribution.Operation{mint(9, "ops"), mint(8, "jane")}},
+	accounts := []*audit.Account{
+		{Namespace: "shop", Name: "orders.blue", ID: "b1", Hashed: true, Entries: []audit.Entry{mint(9, "jane"), mint(8, "jane")}},
+		{Namespace: "shop", Name: "orders.green", ID: "c2", Hashed: true, NotApplied: true, Entries: []audit.Entry{mint(9, "ops"), mint(8, "jane")}},
 		{Namespace: "shop", Name: "orders.broken", Hashed: true},
 	}
 	t.Run("table", func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -21,15 +23,15 @@ func TestMintMatching(t *testing.T) {
 	otherAPI.ObjectRef.APIGroup = attribution.CozystackGroup
 	for name, c := range map[string]struct {
 		request   event.Event
-		operation attribution.Operation
+		operation audit.Entry
 		// minted: the request can be the operation. identified: the log shows that it is.
 		minted, identified bool
 	}{
-		"the same user":                     {jane, attribution.Operation{By: "jane"}, true, true},
-		"outer white space":                 {padded, attribution.Operation{By: "jane"}, true, true},
-		"a conflict hides the impersonator": {asJane, attribution.Operation{By: "jane"}, true, false},
-		"a skewed entry":                    {auditlog.At(jane, received.Add(time.Hour)), attribution.Operation{Skewed: true}, true, false},
-		"a request to another API":          {otherAPI, attribution.Operation{By: "jane"}, false, false},
+		"the same user":                     {jane, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, true},
+		"outer white space":                 {padded, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, true},
+		"a conflict hides the impersonator": {asJane, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, false},
+		"a skewed entry":                    {auditlog.At(jane, received.Add(time.Hour)), audit.Entry{Entry: coverage.Entry{Skewed: true}}, true, false},
+		"a request to another API":          {otherAPI, audit.Entry{Entry: coverage.Entry{By: "jane"}}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.operation.Operation, c.operation.At = ledger.Mint, received

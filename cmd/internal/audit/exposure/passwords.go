@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -12,25 +13,11 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// An Account is what the Credential view says about a password.
-type Account struct {
-	Namespace, Name string
-	ID              string                  // of the newest operation
-	Operations      []attribution.Operation // newest first; none if the ledger is broken
-	Partial         bool                    // Operations lacks older ones, or direct writes
-	Conflict        bool                    // several users' requests match the newest operation
-	OutOfBand       bool
-	Writers         []attribution.Actor
-	NotApplied      bool
-	// Plaintext and Hashed describe the stored form. Neither is set for a webhook's format.
-	Plaintext, Hashed bool
-}
-
 // A password is all that is known about one account.
 type password struct {
 	*Collector
 	key     object
-	account *Account // nil if the view lacks it
+	account *audit.Account // nil if the view lacks it
 
 	// These are changes from the log, newest first.
 	mints, myMints, myWrites []*attribution.Change
@@ -38,7 +25,7 @@ type password struct {
 	replacement              *attribution.Change // the newest that certainly set a new password
 }
 
-func (c *Collector) passwords(accounts []Account, own attribution.Identities) (map[object]*password, error) {
+func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identities) (map[object]*password, error) {
 	all := map[object]*password{}
 	get := func(key object) *password {
 		if all[key] == nil {
@@ -46,8 +33,8 @@ func (c *Collector) passwords(accounts []Account, own attribution.Identities) (m
 		}
 		return all[key]
 	}
-	for i, a := range accounts {
-		get(object{Password, a.Namespace, a.Name}).account = &accounts[i]
+	for _, a := range accounts {
+		get(object{Password, a.Namespace, a.Name}).account = a
 	}
 	for _, sights := range []map[object]sight{c.seen, c.maybeSeen} {
 		for secret := range sights {
@@ -146,10 +133,10 @@ func (p *password) addFromView(found result) (mints int) {
 		found.add(p.key, Row{Action: action, Access: access, Time: at, State: state, ID: a.ID})
 	}
 	var stored time.Time // zero if the ledger is broken
-	if len(a.Operations) > 0 {
-		stored = a.Operations[0].At
+	if len(a.Entries) > 0 {
+		stored = a.Entries[0].At
 	}
-	for i, o := range a.Operations {
+	for i, o := range a.Entries {
 		if o.Operation != ledger.Mint || !p.minted(o) {
 			continue
 		}
@@ -166,7 +153,7 @@ func (p *password) addFromView(found result) (mints int) {
 			add(Rotate, "minted", at, NotApplied)
 		}
 	}
-	foreign := a.OutOfBand || stored.IsZero() || a.Operations[0].Operation == ledger.Migrate
+	foreign := a.OutOfBand || stored.IsZero() || a.Entries[0].Operation == ledger.Migrate
 	for _, c := range p.myWrites {
 		if at := c.Event.RequestReceivedTimestamp; foreign && attribution.CouldFollow(&c.Event, stored) {
 			add(Rotate, "wrote", at, Current)
@@ -181,7 +168,7 @@ func (p *password) addFromView(found result) (mints int) {
 	if a.OutOfBand || stored.IsZero() {
 		add(Check, "written", time.Time{}, HolderUnknown)
 	}
-	for i, o := range a.Operations {
+	for i, o := range a.Entries {
 		switch {
 		case i > 0 && !a.NotApplied:
 		case o.Operation == ledger.Migrate:
@@ -218,12 +205,12 @@ func (p *password) addReads(stored time.Time, add func(Action, string, time.Time
 }
 
 // minted reports whether the subject requested an operation, according to the history or the log.
-func (p *password) minted(o attribution.Operation) bool {
+func (p *password) minted(o audit.Entry) bool {
 	return p.subject.is(attribution.Actor{User: cmp.Or(o.ImpersonatedBy, o.By), ActingAs: o.By}) || requested(p.myMints, mintEntry(o).Admits)
 }
 
 // underAlias reports whether an operation has a username that the subject uses, and the log cannot say whose it was.
-func (p *password) underAlias(o attribution.Operation) bool {
+func (p *password) underAlias(o audit.Entry) bool {
 	return (p.aliases[o.By] || p.aliases[o.ImpersonatedBy]) && !requested(p.mints, mintEntry(o).Names)
 }
 
@@ -231,6 +218,6 @@ func requested(mints []*attribution.Change, matches func(*event.Event) bool) boo
 	return slices.ContainsFunc(mints, func(c *attribution.Change) bool { return matches(&c.Event) })
 }
 
-func mintEntry(o attribution.Operation) match.Entry {
+func mintEntry(o audit.Entry) match.Entry {
 	return match.Entry{Operation: o.Operation, At: o.At, By: o.By, ImpersonatedBy: o.ImpersonatedBy, Skewed: o.Skewed}
 }

@@ -7,16 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-func rowsOf(t *testing.T, subject Subject, events []event.Event, accounts []Account) result {
+func rowsOf(t *testing.T, subject Subject, events []event.Event, accounts []*audit.Account) result {
 	t.Helper()
 	c := NewCollector(subject, time.Time{})
+	merger := audit.NewMerger(c)
 	for _, e := range events {
-		c.Add(e)
+		merger.Add(e, "")
 	}
+	require.NoError(t, merger.Flush())
 	rows, _, err := c.Rows(accounts, own, "")
 	require.NoError(t, err)
 	found := result{}
@@ -92,7 +95,7 @@ func (w *world) checkPasswords(t *testing.T, seed uint64, both, logOnly result) 
 		if a.stored.minted {
 			require.True(t, logOnly[key].Action == Rotate || logOnly[key].State == Concurrent, "seed %d: %v: %+v", seed, key, logOnly[key])
 		}
-		newest := a.Operations[0]
+		newest := a.Entries[0]
 		if safe := newest.Operation == ledger.Revoke || newest.By == "ops" && newest.ImpersonatedBy != "jane"; safe && a.Hashed && !a.OutOfBand && !a.NotApplied {
 			require.False(t, both.has(key), "seed %d: %v was replaced: %+v", seed, key, both[key])
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -71,10 +72,9 @@ func (r result) add(key object, row Row) {
 	}
 }
 
-// Rows ends the collection. accounts are those that the Credential view has; the log decides about all others. replaced
+// Rows returns the result. accounts are those that the Credential view has; the log decides about all others. replaced
 // counts the subject's minted passwords that are no longer in use. A namespace limits both.
-func (c *Collector) Rows(accounts []Account, own attribution.Identities, namespace string) (rows []Row, replaced int, err error) {
-	c.finish()
+func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, namespace string) (rows []Row, replaced int, err error) {
 	passwords, err := c.passwords(accounts, own)
 	if err != nil {
 		return nil, 0, err

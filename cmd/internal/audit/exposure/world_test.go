@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -48,7 +50,7 @@ type modelSecret struct {
 }
 
 type modelAccount struct {
-	Account
+	audit.Account
 	exists  bool
 	stored  *value
 	applied *value // the engine keeps it when the account is deleted
@@ -81,7 +83,7 @@ func newWorld(seed uint64, isSubject func(sender) bool) *world {
 	for _, namespace := range []string{"shop", "billing"} {
 		for i := range 2 {
 			w.secrets[object{Secret, namespace, fmt.Sprint("s", i)}] = &modelSecret{value: &value{}, exists: true}
-			a := &modelAccount{Account: Account{Namespace: namespace, Name: fmt.Sprint("orders.a", i), Hashed: i == 0, Plaintext: i == 1}}
+			a := &modelAccount{Account: audit.Account{Namespace: namespace, Name: fmt.Sprint("orders.a", i), Hashed: i == 0, Plaintext: i == 1}}
 			w.accounts[object{Password, namespace, a.Name}] = a
 			w.store(a, ledger.Create, sender{}, &value{})
 			a.applied = a.stored
@@ -148,7 +150,7 @@ func (w *world) step(s sender, namespace string, i int) {
 		a.Writers = append(a.Writers, attribution.Actor{User: s.user, ActingAs: s.as})
 	case step == 6 && a.exists:
 		w.log(s, "delete", accountSecret, 200, "")
-		a.exists, a.Operations = false, nil
+		a.exists, a.Entries = false, nil
 	case step < 8 && !a.exists && w.IntN(2) == 0:
 		w.log(s, "create", accountSecret, 201, "").Annotations[event.MigrationAnnotation] = "true"
 		w.store(a, ledger.Migrate, sender{}, &value{known: true}) // anyone may know it
@@ -216,13 +218,13 @@ func (w *world) request(s sender, a *modelAccount, operation ledger.Operation) {
 }
 
 func (w *world) store(a *modelAccount, operation ledger.Operation, by sender, v *value) {
-	o := attribution.Operation{Operation: operation, At: w.now.Add(w.skew + 5*time.Millisecond), By: by.user}
+	o := audit.Entry{Entry: coverage.Entry{Operation: operation, At: w.now.Add(w.skew + 5*time.Millisecond), By: by.user}}
 	if by.as != "" {
 		o.By, o.ImpersonatedBy = by.as, by.user
 	}
-	a.Operations = slices.Insert(a.Operations, 0, o)
-	a.Partial = len(a.Operations) > 3 || a.Partial && a.exists // a short history makes truncation common
-	a.Operations = a.Operations[:min(len(a.Operations), 3)]
+	a.Entries = slices.Insert(a.Entries, 0, o)
+	a.Partial = len(a.Entries) > 3 || a.Partial && a.exists // a short history makes truncation common
+	a.Entries = a.Entries[:min(len(a.Entries), 3)]
 	a.exists, a.stored, a.OutOfBand, a.Writers = true, v, false, nil
 }
 
@@ -246,10 +248,10 @@ func (w *world) reveal(mine bool, namespace, name string) {
 	}
 }
 
-func (w *world) view() (accounts []Account) {
+func (w *world) view() (accounts []*audit.Account) {
 	for _, a := range w.accounts {
 		if a.NotApplied = a.applied != a.stored; a.exists {
-			accounts = append(accounts, a.Account)
+			accounts = append(accounts, &a.Account)
 		}
 	}
 	return accounts

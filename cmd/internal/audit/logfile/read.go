@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -21,18 +20,6 @@ import (
 
 // Hint follows the error for input without audit events.
 const Hint = "Use the file that kube-apiserver's --audit-log-path names, or a JSON export of it."
-
-// A Request asks for the selected events of the logs that a user named with --log.
-type Request struct {
-	Paths            []string // files, globs, directories or Stdin
-	Cluster          string   // empty is any
-	Stdin            io.Reader
-	Progress         io.Writer
-	Warn             func(format string, a ...any) // may be called with the same message more than once
-	From, Until, Now time.Time                     // for the coverage only: events are not filtered by time
-	Selection        *Selection
-	Event            func(e event.Event, cluster string)
-}
 
 // A Summary is what the logs held.
 type Summary struct {
@@ -65,32 +52,34 @@ func Cluster(flags *pflag.FlagSet) string {
 	return flags.Lookup("cluster").Value.String()
 }
 
-// Read scans the logs. It fails if they have no audit event at all.
-func Read(ctx context.Context, q Request) (*Summary, error) {
-	inputs, err := Expand(q.Paths)
+// read scans the logs, and fails if they have no audit event at all. The times are for the coverage only: events are not
+// filtered by time.
+func (s *Source) read(ctx context.Context, from, until, now time.Time, selection *Selection, found func(e event.Event, cluster string)) error {
+	inputs, err := Expand(s.Paths)
 	if err != nil {
-		return nil, fmt.Errorf("--log %w", err)
+		return fmt.Errorf("--log %w", err)
 	}
-	results, err := Scan(ctx, inputs, Options{Stdin: q.Stdin, Progress: q.Progress, Cluster: q.Cluster, Selection: q.Selection, Event: q.Event})
+	results, err := Scan(ctx, inputs, Options{Stdin: s.Stdin, Progress: s.Progress, Cluster: s.Cluster, Selection: selection, Event: found})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	s := &Summary{Coverage: Coverage(results, q.From, q.Until, q.Now)}
+	logs := &Summary{Coverage: Coverage(results, from, until, now)}
 	var failures []error
 	for i := range results {
-		if err := s.add(&results[i], q.Warn); err != nil {
+		if err := logs.add(&results[i], s.Warn); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", printable.Name(results[i].Path), err))
 		}
 	}
 	switch {
-	case s.Events == 0 && len(failures) == 0:
-		return nil, fmt.Errorf("--log: the input has no audit events. %s", Hint)
-	case s.Events == 0:
-		return nil, errors.Join(failures...)
+	case logs.Events == 0 && len(failures) == 0:
+		return fmt.Errorf("--log: the input has no audit events. %s", Hint)
+	case logs.Events == 0:
+		return errors.Join(failures...)
 	case len(failures) > 0:
-		s.Incomplete = fmt.Errorf("the result may be incomplete:\n%w", errors.Join(failures...))
+		logs.Incomplete = fmt.Errorf("the result may be incomplete:\n%w", errors.Join(failures...))
 	}
-	return s, s.selectClusters(results, q)
+	s.Logs = logs
+	return logs.selectClusters(results, s)
 }
 
 // isCluster reports whether name is the end of a cluster's ID, such as its last part.
@@ -107,7 +96,7 @@ func (s *Summary) ClusterName(id string) string {
 	return name
 }
 
-func (s *Summary) selectClusters(results []Result, q Request) error {
+func (s *Summary) selectClusters(results []Result, q *Source) error {
 	all := map[string]bool{}
 	for i := range results {
 		maps.Copy(all, results[i].clusters)
@@ -133,8 +122,8 @@ func (s *Summary) selectClusters(results []Result, q Request) error {
 	return nil
 }
 
-// NoteSecretPolicy adds to the coverage that the audit policy records no Secrets or, if they matter, no reads of them.
-func (s *Summary) NoteSecretPolicy(wantsReads bool) {
+// noteSecretPolicy adds to the coverage that the audit policy records no Secrets or, if they matter, no reads of them.
+func (s *Summary) noteSecretPolicy(wantsReads bool) {
 	span := coverage.Span{Cause: coverage.ReadsNotLogged, Detail: "the log has no reads of any Secret by get or list", Remedy: "The audit policy may omit them."}
 	switch {
 	case s.Relevant > 0 || s.SecretEvents && (s.SecretReads || !wantsReads): // they may be in the unreadable lines
@@ -174,8 +163,8 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 	return r.Err
 }
 
-// Text is the line that ends a report.
-func (s *Summary) Text(zone *time.Location) string {
+// text is the line that ends a report.
+func (s *Summary) text(zone *time.Location) string {
 	const layout = "2006-01-02 15:04"
 	verb, period := "Covered", "an unknown period"
 	if slices.ContainsFunc(s.Coverage.Missing, func(span coverage.Span) bool { return !span.From.IsZero() && !span.Until.IsZero() }) {

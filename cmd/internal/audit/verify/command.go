@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit/live"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/cmd/printable"
@@ -97,11 +97,14 @@ func (f *Flags) run(c *cobra.Command) (err error) {
 // Cluster verifies the archive and the histories of an installation.
 func (f *Flags) Cluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (report *historyverify.Report, err error) {
 	now := time.Now()
-	o := historyverify.Options{Secrets: mintlog.AccountSecrets, OwnUsers: connect.OwnUsers(mintlog.Namespace), Since: CompleteFrom(f.Since.Time(now), now), Now: now, Progress: progress}
-	if told := mintlog.Told["--own-user"]; told != "" {
-		o.OwnUsers = strings.Split(told, ",")
+	settings := live.SettingsOf(mintlog)
+	o := historyverify.Options{
+		Secrets: mintlog.AccountSecrets, OwnUsers: settings.OwnUsers, Deadline: settings.Deadline,
+		Since: CompleteFrom(f.Since.Time(now), now), Now: now, Progress: progress,
 	}
-	o.Deadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
+	if len(o.OwnUsers) == 0 {
+		o.OwnUsers = connect.OwnUsers(settings.Namespace)
+	}
 	if o.Archive, err = f.Archive.OpenOf(mintlog); err != nil {
 		return nil, err
 	}

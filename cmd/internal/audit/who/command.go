@@ -1,5 +1,5 @@
-// Package who is the command that lists password changes and access to Secrets. It reads log files itself, and everything
-// else through an Archive, so it imports neither Kubernetes nor NATS.
+// Package who is the command that lists password changes and access to Secrets. It reaches a cluster only through
+// package audit, so it imports neither Kubernetes nor NATS.
 package who
 
 import (
@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -38,8 +38,8 @@ type Options struct {
 // changeOperations are the values of --operation for credentials.
 var changeOperations = []string{"mint", "revoke", "create", "write", "delete", "unasked"}
 
-// Command returns the who command. If archive is nil, it reads only log files.
-func Command(archive Archive) *cobra.Command {
+// Command returns the who command. If cluster is nil, it reads only log files.
+func Command(cluster audit.Cluster) *cobra.Command {
 	f := &Options{Since: "24h", Output: "table", Deadline: attribution.DefaultDeadline}
 	c := &cobra.Command{
 		Use:   "who [RELEASE.ACCOUNT | secret/NAME]",
@@ -72,12 +72,12 @@ certificate. The table shows local time.`,
 		Args: func(_ *cobra.Command, names []string) error { return f.parse(names) },
 		RunE: func(c *cobra.Command, _ []string) error {
 			out := c.OutOrStdout()
-			s := &Search{Options: f, In: c.InOrStdin(), Out: out, Progress: c.ErrOrStderr(), Width: printable.Width(out), Now: time.Now()}
-			return s.run(c.Context(), archive)
+			s := &Search{Options: f, In: c.InOrStdin(), Out: out, Progress: c.ErrOrStderr(), Width: printable.Width(out), Now: time.Now(), cluster: cluster}
+			return s.run(c.Context())
 		},
 	}
-	f.bind(c.Flags(), archive)
-	if archive == nil {
+	f.bind(c.Flags(), cluster)
+	if cluster == nil {
 		c.Short, c.Long, c.Example = "Show who accessed a Secret, or who changed a password", offlineHelp, offlineExamples
 	}
 	return c
@@ -96,14 +96,14 @@ shown as NAMESPACE/NAME. The table shows local time.`
 const offlineExamples = `  mintlog-audit who secret/orders-db -n shop --log /var/log/kubernetes/
   mintlog-audit who 'secret/*' --by jane --since 30d --log export.json -o csv`
 
-func (f *Options) bind(flags *pflag.FlagSet, archive Archive) {
+func (f *Options) bind(flags *pflag.FlagSet, cluster audit.Cluster) {
 	f.Flags = flags
 	instead := ""
-	if archive == nil {
+	if cluster == nil {
 		f.Since = ""
 	} else {
 		instead = " instead of VictoriaLogs"
-		archive.Bind(flags)
+		cluster.Bind(flags)
 		flags.BoolVarP(&f.Follow, "follow", "f", false, "print changes oldest first, and keep printing new ones until interrupted")
 		f.bindDeprecated(flags)
 	}
@@ -154,26 +154,20 @@ func (f *Options) parse(names []string) error {
 	}
 	return errors.Join(
 		cli.Unless(!f.KMS || f.Credential == "" && f.Secret == "", "--kms cannot be combined with a credential or Secret name"),
-		cli.Unless(!secretaccess.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
+		cli.Unless(!audit.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
 		cli.Unless(f.Limit >= 0, "--limit must not be negative"),
 		cli.Unless(!f.Follow || f.Until == "" && f.Limit == 0 && len(f.Logs) == 0 && f.Secret == "" && !f.Strict,
 			"--follow cannot be combined with --until, --limit, --log, --strict or secret/NAME"),
 	)
 }
 
-func (s *Search) run(ctx context.Context, archive Archive) (err error) {
+func (s *Search) run(ctx context.Context) (err error) {
 	q := change.Query{Namespace: s.Namespace, Credential: s.Credential, KMS: s.KMS}
 	if q.Start, q.End, err = cli.Between(s.Since, s.Until, s.Now); err != nil {
 		return err
 	}
-	if len(s.Logs) == 0 {
-		if archive == nil {
-			return errors.New("--log is required: name an audit log file, a directory, or - for standard input")
-		}
-		s.Source, s.archive = archive, archive
-		if err := archive.Connect(ctx, s); err != nil {
-			return err
-		}
+	if err := s.open(ctx); err != nil {
+		return err
 	}
 	switch {
 	case s.Secret != "":
@@ -187,4 +181,18 @@ func (s *Search) run(ctx context.Context, archive Archive) (err error) {
 	defer stop()
 	at("querying VictoriaLogs …")
 	return s.Answer(ctx, q)
+}
+
+// answerLog lists password changes from log files. Standard output is the same as from the archive.
+func (s *Search) answerLog(ctx context.Context, q change.Query) error {
+	logs, err := s.Source.Coverage(ctx, q, s.Now) // before any output, because it reads the files
+	if err != nil {
+		return err
+	}
+	err = s.Answer(ctx, q)
+	if !s.files.HasAccountEvents() && s.Credential != "" && !strings.Contains(s.Credential, ".") {
+		s.Warn("To ask about a Secret, use secret/%s.", printable.Word(s.Credential))
+	}
+	s.Warn("%s", logs.Summary)
+	return errors.Join(err, logs.Incomplete)
 }

@@ -7,34 +7,34 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 )
 
-// surveyArchive finds what the archive cannot speak for in the query's range. It does nothing with --log.
-func (s *Search) surveyArchive(ctx context.Context, q change.Query) error {
-	if s.archive == nil {
-		return nil
+// survey finds what the source cannot speak for.
+func (s *Search) survey(ctx context.Context, q change.Query) error {
+	covered, err := s.Source.Coverage(ctx, q, s.Now)
+	if err == nil {
+		s.setCoverage(covered)
 	}
-	known, err := s.archive.Survey(ctx, q)
-	if err != nil {
-		return err
-	}
-	s.behind = !known.BehindSince.IsZero()
-	s.coverage, s.newestRow, s.archiveStart = known.Coverage(time.Time{}, time.Time{}), known.Newest, time.Time{}
-	if start := known.Start(); start.Cause == coverage.BeforeArchive && !known.Installed.IsZero() && !s.Flags.Changed("since") && s.Until == "" {
-		s.archiveStart = start.Until // nobody has asked about the time before the installation
-		s.coverage.Missing = slices.DeleteFunc(s.coverage.Missing, func(span coverage.Span) bool { return span == start })
-	}
-	return nil
+	return err
 }
 
-// NotChecked records that a source which could reveal a loss was not read.
-func (s *Search) NotChecked(detail string, err error) {
+func (s *Search) setCoverage(covered audit.Coverage) {
+	s.coverage, s.archiveStart = covered, time.Time{}
+	if start := covered.BeforeInstallation; start != nil && !s.Flags.Changed("since") && s.Until == "" {
+		s.archiveStart = start.Until // nobody has asked about the time before the installation
+		s.coverage.Missing = slices.DeleteFunc(s.coverage.Missing, func(span coverage.Span) bool { return span == *start })
+	}
+}
+
+// notChecked records that a source which could reveal a loss was not read.
+func (s *Search) notChecked(detail string, err error) {
 	if !slices.ContainsFunc(s.unchecked, func(span coverage.Span) bool { return strings.HasPrefix(span.Detail, detail) }) {
-		s.unchecked = append(s.unchecked, coverage.Span{Cause: coverage.NotChecked, Detail: detail + ": " + strings.TrimSuffix(err.Error(), ".")})
+		s.unchecked = append(s.unchecked, audit.NotChecked(detail, err))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -38,10 +37,10 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 		if s.readAccounts(ctx, list); list {
 			listed = s.Now
 		}
-		var changes []*crosscheck.Row
-		err := s.surveyArchive(ctx, q)
+		var changes []*Row
+		err := s.survey(ctx, q)
 		if err == nil {
-			err = s.eachChange(ctx, q, func(c *crosscheck.Row) error { changes = append(changes, c); return nil })
+			err = s.eachChange(ctx, q, func(c *Row) error { changes = append(changes, c); return nil })
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -52,7 +51,7 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 			s.Warn("The query failed and will be retried: %s", cli.ErrorText(err))
 		default:
 			news := s.unreported(s.coverageOf(q.Start, q.End))
-			if !s.behind { // a change that has not arrived yet is what --follow waits for
+			if !s.coverage.Behind { // a change that has not arrived yet is what --follow waits for
 				news.Missing = slices.DeleteFunc(news.Missing, func(span coverage.Span) bool { return span.Cause == coverage.Behind })
 			}
 			s.report(news)
@@ -70,12 +69,12 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 		case <-time.After(followInterval):
 		}
 		s.Now = time.Now()
-		s.archive.Refresh(ctx)
+		s.readSeals(ctx)
 	}
 }
 
 // printNew prints the changes that are settled and not yet in printed.
-func (s *Search) printNew(newestFirst []*crosscheck.Row, printed map[string]time.Time) error {
+func (s *Search) printNew(newestFirst []*Row, printed map[string]time.Time) error {
 	for _, c := range slices.Backward(newestFirst) {
 		id := fmt.Sprint(c.ID, c.Effect) // a corrected effect is printed again
 		if _, done := printed[id]; done || s.unsettled(c) {
@@ -96,7 +95,7 @@ func (s *Search) printNew(newestFirst []*crosscheck.Row, printed map[string]time
 }
 
 // unsettled reports whether events that are still expected would change how c is shown.
-func (s *Search) unsettled(c *crosscheck.Row) bool {
+func (s *Search) unsettled(c *Row) bool {
 	kind, recent := c.Class.Kind(), s.Now.Sub(c.Event.RequestReceivedTimestamp) < followDelay
 	return c.Pending && (c.HistoryOnly || kind == attribution.KindCommit || c.Class.Outcome == attribution.Received) ||
 		c.Pending && c.Class.IsRequest() && c.Effect == attribution.EffectUnknown ||

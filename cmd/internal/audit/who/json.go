@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -45,7 +44,7 @@ type answer struct {
 	CredentialID string `json:"credentialID,omitempty"` // Token
 }
 
-func newAnswer(c *crosscheck.Row) answer {
+func newAnswer(c *Row) answer {
 	e := &c.Event
 	namespace, credential := e.Account()
 	a := answer{

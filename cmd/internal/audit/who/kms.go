@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -26,7 +27,7 @@ func (s *Search) newKMSLine(c *attribution.Change) line {
 	}
 	_, from, _ := strings.Cut(e.UserAgent, " ")
 	l.what = fmt.Sprintf("Secret %s/%s %s, from %s", printable.Word(e.ObjectRef.Namespace), printable.Word(e.ObjectRef.Name), done, printable.Word(from))
-	if attribution.InNamespace(cmp.Or(s.OwnNamespace, DefaultNamespace)).OriginOf(e) == attribution.OriginMintlog {
+	if attribution.InNamespace(cmp.Or(s.OwnNamespace, audit.DefaultNamespace)).OriginOf(e) == attribution.OriginMintlog {
 		l.who, l.from, l.with, l.token = "mintlog", "-", "-", ""
 	}
 	return l

@@ -13,8 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
-	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
@@ -81,14 +80,14 @@ func TestSecretAddresses(t *testing.T) {
 		assert.Regexp(t, `^READS\n.*\(20 times\) +10.0.0.19 and others.*\nCovered`, out)
 	})
 	t.Run("beyond the limit", func(t *testing.T) {
-		const listed = 16 + secretaccess.MaxExtraAddresses
-		collector := secretaccess.NewCollector(secretaccess.Query{Namespace: "shop", Name: "db", EveryAddress: true})
+		const listed = 16 + MaxExtraAddresses
+		collector := newMergingCollector(AccessQuery{Namespace: "shop", Name: "db", EveryAddress: true})
 		for n := range listed + 5 {
 			collector.Add(readFromNewAddress(n))
 		}
 		var printed strings.Builder
 		s := &Search{Options: &Options{Output: "csv"}, Out: &printed, Progress: io.Discard}
-		require.ErrorContains(t, s.printAccess(change.Query{}, collector, ""), "the result is incomplete")
+		require.ErrorContains(t, s.printAccess(change.Query{}, collector.Collector, ""), "the result is incomplete")
 		out := printed.String()
 		assert.Equal(t, 1+listed+1, strings.Count(out, "\n"), "a header, the addresses and one row for the rest")
 		assert.Equal(t, 1, strings.Count(out, ",true\n"))
@@ -101,7 +100,7 @@ func TestOperationID(t *testing.T) {
 	request := auditlog.Mint(firstRequest, 0)
 	commit := auditlog.Write(request, time.Millisecond, auditlog.MintServer, "update")
 	namespace, credential := request.Account()
-	history := &crosscheck.History{Namespace: namespace, Credential: credential, Entries: []crosscheck.Entry{{
+	history := &audit.Account{Namespace: namespace, Name: credential, Entries: []audit.Entry{{
 		ID: "0123abcd", Entry: coverage.Entry{Operation: ledger.Mint, Revision: 1, At: commit.RequestReceivedTimestamp, By: "jane", Succeeded: true},
 	}}}
 	now := firstRequest.Add(time.Hour)
@@ -117,8 +116,8 @@ func TestOperationID(t *testing.T) {
 		for _, format := range []string{"json", "csv"} {
 			t.Run(name+"/"+format, func(t *testing.T) {
 				var out strings.Builder
-				s := &Search{Options: &Options{Output: format}, Source: loggedEvents{c.events, now}, Out: &out, Progress: io.Discard, Now: now}
-				s.accounts = Accounts{Listed: []*crosscheck.History{history}, History: func(string, string) *crosscheck.History { return history }}
+				s := &Search{Options: &Options{Output: format}, Source: loggedEvents{events: c.events, end: now}, Out: &out, Progress: io.Discard, Now: now}
+				s.accounts = accounts{listed: []*audit.Account{history}, lookup: func(string, string) *audit.Account { return history }}
 				require.NoError(t, s.Answer(t.Context(), change.Query{}))
 				assert.Equal(t, []string{c.source}, fieldValues(t, format, out.String(), "source", "SOURCE"))
 				assert.Equal(t, []string{"0123abcd"}, fieldValues(t, format, out.String(), "operationID", "OPERATION_ID"))

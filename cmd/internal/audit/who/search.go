@@ -1,6 +1,7 @@
 package who
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -22,24 +23,23 @@ import (
 // A Search is one run of the who command.
 type Search struct {
 	*Options
-	Source        Source
+	Source        audit.Source
 	OwnNamespace  string // mintlog's; empty is the default
 	In            io.Reader
 	Out, Progress io.Writer
 	Width         int // of Out, in columns; 0 if it is not a terminal
 	Now           time.Time
 
-	archive      Archive           // nil with --log
-	logs         *logfile.Summary  // of a search for a Secret with --log
-	behind       bool              // the archiver has a backlog
-	coverage     coverage.Coverage // of the source, at all times
-	newestRow    time.Time         // of the archive; zero if unknown
-	archiveStart time.Time         // replaces the default --since on a younger installation
-	unchecked    []coverage.Span   // reported with the coverage, but no evidence that anything is missing
-	accounts     Accounts
+	cluster      audit.Cluster   // nil in mintlog-audit
+	view         audit.View      // nil if there is no cluster to ask
+	files        *logfile.Source // the Source, with --log
+	coverage     audit.Coverage  // of the source, at all times
+	archiveStart time.Time       // replaces the default --since on a younger installation
+	unchecked    []coverage.Span // reported with the coverage, but no evidence that anything is missing
+	accounts     accounts
 
-	lines  []line                     // of the table, which is printed at the end
-	newest map[string]*crosscheck.Row // by namespace: the newest request that set a password, unless it is unsigned
+	lines  []line          // of the table, which is printed at the end
+	newest map[string]*Row // by namespace: the newest request that set a password, unless it is unsigned
 	warned map[string]bool
 }
 
@@ -58,20 +58,24 @@ func (s *Search) Warn(format string, a ...any) {
 }
 
 // eachChange calls handle with the changes that the flags select, newest first.
-func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*crosscheck.Row) error) error {
+func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*Row) error) error {
 	o := attribution.JoinOptions{Now: s.Now, Deadline: s.Deadline}
-	check := crosscheck.Options{Start: q.Start, End: q.End, Coverage: &s.coverage, Newest: s.newestRow, Now: s.Now, Deadline: s.Deadline}
-	if s.accounts.History != nil {
-		o.Account, check.Listed, check.Lookup = s.accounts.State, s.accounts.Listed, s.accounts.History
+	check := CheckOptions{Start: q.Start, End: q.End, Coverage: &s.coverage.Coverage, Newest: s.coverage.Newest, Now: s.Now, Deadline: s.Deadline}
+	if s.accounts.lookup != nil {
+		check.Listed, check.Lookup = s.accounts.listed, s.accounts.lookup
+		o.Account = func(e *event.Event) *attribution.Account {
+			namespace, name := e.Account()
+			return s.accounts.lookup(namespace, cmp.Or(name, s.Credential)).ForJoin() // a deletecollection has no name
+		}
 		if !q.Start.IsZero() {
-			q.Start = q.Start.Add(-crosscheck.Margin)
+			q.Start = q.Start.Add(-Margin)
 		}
 		if !q.End.IsZero() {
-			q.End = q.End.Add(crosscheck.Margin)
+			q.End = q.End.Add(Margin)
 		}
 	}
 	var known *change.Index
-	checker := crosscheck.New(check, func(c *crosscheck.Row) error {
+	checker := NewChecker(check, func(c *Row) error {
 		if !s.wantsSender(&c.Event) || !s.wantsChange(c.Change) {
 			return nil
 		}
@@ -106,7 +110,7 @@ func (s *Search) wantsChange(c *attribution.Change) bool {
 }
 
 // show prints a change, or adds it to the table.
-func (s *Search) show(c *crosscheck.Row) error {
+func (s *Search) show(c *Row) error {
 	if len(s.Logs) == 0 && c.Signature == "" && !c.HistoryOnly {
 		s.Warn("Signatures were not checked: no public key is available. Pass --public-key to check them.")
 	}
@@ -143,12 +147,12 @@ func (s *Search) show(c *crosscheck.Row) error {
 // list shows changes until enough returns true for one. It returns their namespaces, and the coverage of the part of the
 // range that it has searched.
 func (s *Search) list(ctx context.Context, q change.Query, enough func(*attribution.Change) bool) (namespaces []string, searched coverage.Coverage, err error) {
-	if err := s.surveyArchive(ctx, q); err != nil {
+	if err := s.survey(ctx, q); err != nil {
 		return nil, searched, err
 	}
-	s.newest = map[string]*crosscheck.Row{}
+	s.newest = map[string]*Row{}
 	from := q.Start
-	err = s.eachChange(ctx, q, func(c *crosscheck.Row) error {
+	err = s.eachChange(ctx, q, func(c *Row) error {
 		namespace, _ := c.Event.Account()
 		if !slices.Contains(namespaces, namespace) {
 			namespaces = append(namespaces, namespace)
@@ -237,7 +241,7 @@ func (s *Search) explainEmpty(ctx context.Context, q change.Query) error {
 	if s.Namespace != "" {
 		problem += " in " + s.Namespace
 	}
-	existing := s.accounts.Listed // their events may have expired
+	existing := s.accounts.listed // their events may have expired
 	for i := 0; i < len(existing) && s.Output == "table" && err == nil; i++ {
 		_, err = fmt.Fprintln(s.Out, s.currentState(ctx, existing[i].Namespace))
 	}

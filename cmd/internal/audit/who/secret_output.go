@@ -7,21 +7,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/secretaccess"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
-var accessHeadings = map[secretaccess.Access]string{
-	secretaccess.Write:         "WRITES",
-	secretaccess.PossibleWrite: "POSSIBLE WRITES (requests without a name that could include it)",
-	secretaccess.Read:          "READS",
-	secretaccess.PossibleRead:  "POSSIBLE READS (lists and watches that could include it)",
+var accessHeadings = map[audit.Access]string{
+	audit.Write:         "WRITES",
+	audit.PossibleWrite: "POSSIBLE WRITES (requests without a name that could include it)",
+	audit.Read:          "READS",
+	audit.PossibleRead:  "POSSIBLE READS (lists and watches that could include it)",
 }
 
 // accessTable has one section for each kind of access, with columns aligned across them.
-func (s *Search) accessTable(rows []secretaccess.Row) string {
+func (s *Search) accessTable(rows []AccessRow) string {
 	var cells [][]string
 	for i := range rows {
 		cells = append(cells, s.accessCells(&rows[i]))
@@ -40,9 +40,9 @@ func (s *Search) accessTable(rows []secretaccess.Row) string {
 	return b.String()
 }
 
-func (s *Search) accessCells(r *secretaccess.Row) []string {
+func (s *Search) accessCells(r *AccessRow) []string {
 	cells := []string{cli.FormatTime(r.Time, s.Now.Location(), time.DateTime)}
-	if s.logs != nil && len(s.logs.Clusters) > 1 {
+	if s.files != nil && len(s.files.Logs.Clusters) > 1 {
 		cells = append(cells, printable.Word(r.Cluster))
 	}
 	if s.Namespace == "" && r.Namespace == "" {
@@ -50,9 +50,9 @@ func (s *Search) accessCells(r *secretaccess.Row) []string {
 	} else if s.Namespace == "" {
 		cells = append(cells, printable.Word(r.Namespace))
 	}
-	if secretaccess.IsPattern(s.Secret) && r.Secret == "" {
+	if audit.IsPattern(s.Secret) && r.Secret == "" {
 		cells = append(cells, "<any>")
-	} else if secretaccess.IsPattern(s.Secret) {
+	} else if audit.IsPattern(s.Secret) {
 		cells = append(cells, printable.Word(r.Secret))
 	}
 	verb := r.Verb
@@ -76,7 +76,7 @@ func (s *Search) accessCells(r *secretaccess.Row) []string {
 }
 
 // writeAccessCSV uses WHO and THROUGH as the CSV of password changes does.
-func writeAccessCSV(out io.Writer, rows []secretaccess.Row) error {
+func writeAccessCSV(out io.Writer, rows []AccessRow) error {
 	const layout = "2006-01-02T15:04:05.000Z"
 	err := cli.WriteCSVRow(out, []string{
 		"TIME", "FIRST", "COUNT", "NAMESPACE", "SECRET", "ACCESS", "VERB", "EFFECT", "WHO", "THROUGH", "PERSON", "ADDRESS", "AGENT", "TOKEN",

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
-	"github.com/mintlog/mintlog/cmd/internal/crosscheck"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -44,7 +43,7 @@ func newLine(c *attribution.Change, now time.Time) line {
 }
 
 // markHistoryOnly adapts the line of a change that the archive lacks.
-func (l *line) markHistoryOnly(r *crosscheck.Row) {
+func (l *line) markHistoryOnly(r *Row) {
 	l.what, l.from, l.with = l.what+" (history only)", "-", "-"
 	switch {
 	case r.Entry.By != "":

@@ -1,12 +1,14 @@
-// Package crosscheck compares a listing of password changes with the accounts' histories and with the coverage of its
-// source. It adds the changes that only a history has, and withdraws conclusions that need a complete log.
-package crosscheck
+package who
+
+// A Checker compares a listing of password changes with the accounts' histories and with the coverage of its source. It
+// adds the changes that only a history has, and withdraws conclusions that need a complete log.
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -18,40 +20,27 @@ import (
 // request of an entry, and the requests of entries that compete for it, can have been received.
 const Margin = 2 * attribution.CommitAfter
 
-// A History holds the newest operations of one account, newest first.
-type History struct {
-	Namespace, Credential, UID string
-	Created                    time.Time
-	Entries                    []Entry
-}
-
-// An Entry is one operation of a History.
-type Entry struct {
-	coverage.Entry
-	ID string
-}
-
 // A Row is a change in the result.
 type Row struct {
 	*attribution.Change
 	// ID is unique among rows: the identity of the event, or "history-" and the ID of the entry.
 	ID string
 	// Entry is the operation in the history that the change is, if any.
-	Entry *Entry
+	Entry *audit.Entry
 	// HistoryOnly is set if the source has no event for Entry. The Event is then made from Entry.
 	HistoryOnly bool
 }
 
-// Options say what the listing is compared with.
-type Options struct {
+// CheckOptions say what the listing is compared with.
+type CheckOptions struct {
 	// Start and End are the range of interest. A zero time is open.
 	Start, End time.Time
 	// Coverage is that of the source at all times. Spans for the entries that the source lacks are added to it.
 	Coverage *coverage.Coverage
 	// Listed are the histories that are known in advance.
-	Listed []*History
+	Listed []*audit.Account
 	// Lookup returns the history of an account that the listing mentions, or nil. It is nil for log files.
-	Lookup func(namespace, credential string) *History
+	Lookup func(namespace, credential string) *audit.Account
 	// Newest is the time after which the source has nothing, if that is known.
 	Newest   time.Time
 	Now      time.Time
@@ -60,8 +49,8 @@ type Options struct {
 
 // An account is a history with the changes that its entries may be.
 type account struct {
-	*History
-	unresolved []*Entry
+	*audit.Account
+	unresolved []*audit.Entry
 	rows       []*Row // that one of those may be
 	// unbounded is the span of a lacking entry that is the oldest of a full history. Operations before it may be lacking too.
 	unbounded *coverage.Span
@@ -69,12 +58,12 @@ type account struct {
 
 type pendingEntry struct {
 	account *account
-	*Entry
+	*audit.Entry
 }
 
 // A Checker takes changes newest first, and passes rows on in the same order. It holds back a few minutes of them.
 type Checker struct {
-	Options
+	CheckOptions
 	handle   func(*Row) error
 	accounts map[[2]string]*account // nil value: no history
 	entries  []pendingEntry         // not yet looked for, newest first
@@ -82,10 +71,10 @@ type Checker struct {
 	latest   time.Time              // of the changes
 }
 
-// New returns a Checker that calls handle with each row in the range.
-func New(o Options, handle func(*Row) error) *Checker {
+// NewChecker returns a Checker that calls handle with each row in the range.
+func NewChecker(o CheckOptions, handle func(*Row) error) *Checker {
 	o.Deadline = cmp.Or(o.Deadline, attribution.DefaultDeadline)
-	c := &Checker{Options: o, handle: handle, accounts: map[[2]string]*account{}}
+	c := &Checker{CheckOptions: o, handle: handle, accounts: map[[2]string]*account{}}
 	for _, h := range o.Listed {
 		c.addHistory(h)
 	}
@@ -97,9 +86,9 @@ func (c *Checker) inRange(at time.Time, slack time.Duration) bool {
 	return !at.Add(slack).Before(c.Start) && (c.End.IsZero() || at.Add(-slack).Before(c.End))
 }
 
-func (c *Checker) addHistory(h *History) {
-	a := &account{History: h}
-	c.accounts[[2]string{h.Namespace, h.Credential}] = a
+func (c *Checker) addHistory(h *audit.Account) {
+	a := &account{Account: h}
+	c.accounts[[2]string{h.Namespace, h.Name}] = a
 	for i := range h.Entries {
 		entry := &h.Entries[i]
 		if entry.Operation.ByPlatform() {
@@ -133,7 +122,7 @@ func (c *Checker) Add(change *attribution.Change) error {
 	r := &Row{Change: change, ID: change.Event.Identity()}
 	at := r.at()
 	if _, isRequest := r.Event.Operation(); r.Event.Eligible() && (isRequest || r.Class.Kind() == attribution.KindCommit) {
-		near := func(entry *Entry) bool { return entry.Skewed || entry.At.Sub(at).Abs() < Margin }
+		near := func(entry *audit.Entry) bool { return entry.Skewed || entry.At.Sub(at).Abs() < Margin }
 		if a := c.account(&r.Event); a != nil && slices.ContainsFunc(a.unresolved, near) {
 			a.rows = append(a.rows, r)
 		}
@@ -195,7 +184,7 @@ func (c *Checker) release(after time.Time) error {
 }
 
 // find links an entry with its row, or adds a row for it.
-func (c *Checker) find(a *account, entry *Entry) {
+func (c *Checker) find(a *account, entry *audit.Entry) {
 	if r := a.resolve(entry); r != nil {
 		r.Entry = entry
 		return
@@ -204,8 +193,8 @@ func (c *Checker) find(a *account, entry *Entry) {
 	if entry.Skewed && !explained { // its row may be at any time, also outside the range
 		return
 	}
-	c.insert(c.rowOf(a.History, entry))
-	span := entry.Span(a.Namespace+"/"+a.Credential, c.Now, c.Deadline)
+	c.insert(c.rowOf(a.Account, entry))
+	span := entry.Span(a.Namespace+"/"+a.Name, c.Now, c.Deadline)
 	if !c.Newest.IsZero() && span.From.After(c.Newest) && span.From.After(c.latest) { // nothing has arrived since
 		if span.Until = (time.Time{}); span.Cause == coverage.MissingChange {
 			span.From = c.Newest
@@ -220,7 +209,7 @@ func (c *Checker) find(a *account, entry *Entry) {
 }
 
 // resolve returns the row of an entry, or nil, and removes both from later comparisons.
-func (a *account) resolve(entry *Entry) (r *Row) {
+func (a *account) resolve(entry *audit.Entry) (r *Row) {
 	entries, events := make([]coverage.Entry, len(a.unresolved)), make([]event.Event, len(a.rows))
 	for i := range entries {
 		entries[i] = a.unresolved[i].Entry
@@ -237,14 +226,14 @@ func (a *account) resolve(entry *Entry) (r *Row) {
 	return r
 }
 
-func (c *Checker) rowOf(h *History, entry *Entry) *Row {
+func (c *Checker) rowOf(h *audit.Account, entry *audit.Entry) *Row {
 	subresource := map[ledger.Operation]string{ledger.Mint: "mint", ledger.Revoke: "revoke"}[entry.Operation]
 	change := attribution.NewChange(attribution.Record{
 		Class: attribution.Class{Action: attribution.Action(entry.Operation), Origin: attribution.OriginUser, Outcome: attribution.Succeeded},
 		Event: event.Event{
 			Verb: "create", RequestReceivedTimestamp: entry.At.UTC(), StageTimestamp: entry.At.UTC(),
 			ObjectRef: &event.ObjectRef{
-				APIGroup: event.Group, Resource: event.Resource, Subresource: subresource, Namespace: h.Namespace, Name: h.Credential, UID: h.UID,
+				APIGroup: event.Group, Resource: event.Resource, Subresource: subresource, Namespace: h.Namespace, Name: h.Name, UID: h.UID,
 			},
 		},
 	})

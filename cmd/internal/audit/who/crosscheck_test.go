@@ -1,4 +1,4 @@
-package crosscheck
+package who
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -31,59 +32,59 @@ func commit(at int) event.Event {
 	return auditlog.Write(mint(at, 201), 0, auditlog.MintServer, "update")
 }
 
-func entry(revision int64, at int, by string) Entry {
-	return Entry{ID: fmt.Sprint(revision), Entry: coverage.Entry{Operation: ledger.Mint, Revision: revision, At: second(at), By: by, Succeeded: by != ""}}
+func entry(revision int64, at int, by string) audit.Entry {
+	return audit.Entry{ID: fmt.Sprint(revision), Entry: coverage.Entry{Operation: ledger.Mint, Revision: revision, At: second(at), By: by, Succeeded: by != ""}}
 }
 
 func TestChecker(t *testing.T) {
 	impersonated, skewed := entry(1, 100, "mira"), entry(1, 700, "")
 	impersonated.ImpersonatedBy, skewed.Skewed = "jane", true
-	seeded := Entry{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}
+	seeded := audit.Entry{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}
 	lost := []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}}
 	for name, c := range map[string]struct {
 		events  []event.Event
-		entries []Entry
+		entries []audit.Entry
 		missing []coverage.Span
-		options Options
+		options CheckOptions
 		rows    string
 		spans   string
 	}{
-		"complete": {events: []event.Event{mint(100, 201), commit(100)}, entries: []Entry{entry(2, 100, "jane"), seeded}, rows: "100 Done jane"},
+		"complete": {events: []event.Event{mint(100, 201), commit(100)}, entries: []audit.Entry{entry(2, 100, "jane"), seeded}, rows: "100 Done jane"},
 		"only the reception has arrived": {
-			events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []Entry{entry(2, 100, "jane"), seeded}, rows: "100 Done jane",
+			events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []audit.Entry{entry(2, 100, "jane"), seeded}, rows: "100 Done jane",
 		},
 		"only the reception of an impersonated request": {
-			events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []Entry{impersonated}, rows: "100 Done jane mira",
+			events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []audit.Entry{impersonated}, rows: "100 Done jane mira",
 		},
 		"a reception without a history":      {events: []event.Event{auditlog.Received(mint(100, 201))}, rows: "100 Unknown jane"},
-		"a reception that the history lacks": {events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []Entry{seeded}, rows: "100 Failed jane"},
+		"a reception that the history lacks": {events: []event.Event{auditlog.Received(mint(100, 201))}, entries: []audit.Entry{seeded}, rows: "100 Failed jane"},
 		"a failure and its retry": {
-			events: []event.Event{mint(100, 503), mint(102, 201), commit(102)}, entries: []Entry{entry(2, 102, "jane"), seeded},
+			events: []event.Event{mint(100, 503), mint(102, 201), commit(102)}, entries: []audit.Entry{entry(2, 102, "jane"), seeded},
 			rows: "102 Done jane, 100 Failed jane",
 		},
 		"a failure and its lost retry": {
-			events: []event.Event{mint(100, 503)}, entries: []Entry{entry(2, 102, "jane"), seeded},
+			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, "jane"), seeded},
 			rows: "102 Done jane (history), 100 Unknown jane", spans: "MissingChange 87 107",
 		},
 		"a lost change between others": {
-			events: []event.Event{mint(100, 201), mint(2000, 201)}, entries: []Entry{entry(3, 2000, "jane"), entry(2, 1000, "root"), entry(1, 100, "jane")},
+			events: []event.Event{mint(100, 201), mint(2000, 201)}, entries: []audit.Entry{entry(3, 2000, "jane"), entry(2, 1000, "root"), entry(1, 100, "jane")},
 			rows: "2000 Done jane, 1000 Done root (history), 100 Done jane", spans: "MissingChange 985 1005",
 		},
 		"more is lost than the history holds": {
-			events: []event.Event{mint(100, 201)}, entries: []Entry{entry(31, 1001, "root"), entry(30, 1000, "root")},
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(31, 1001, "root"), entry(30, 1000, "root")},
 			rows: "1001 Done root (history), 1000 Done root (history), 100 Done jane", spans: "MissingChange 100 1005, MissingChange 986 1006",
 		},
 		"nothing has arrived since": {
-			entries: []Entry{entry(1, 1000, "")}, options: Options{Newest: second(100)}, rows: "1000 Done (history)", spans: "MissingChange 100 now",
+			entries: []audit.Entry{entry(1, 1000, "")}, options: CheckOptions{Newest: second(100)}, rows: "1000 Done (history)", spans: "MissingChange 100 now",
 		},
-		"not yet due":                 {entries: []Entry{entry(1, 3590, "")}, rows: "3590 Done (history)", spans: "Behind 3575 3595"},
-		"a known cause":               {entries: []Entry{entry(1, 100, "jane")}, missing: lost, rows: "100 Done jane (history)", spans: "RemovedRows 50 150"},
+		"not yet due":                 {entries: []audit.Entry{entry(1, 3590, "")}, rows: "3590 Done (history)", spans: "Behind 3575 3595"},
+		"a known cause":               {entries: []audit.Entry{entry(1, 100, "jane")}, missing: lost, rows: "100 Done jane (history)", spans: "RemovedRows 50 150"},
 		"a failure in uncovered time": {events: []event.Event{mint(100, 503)}, missing: lost, rows: "100 Unknown jane", spans: "RemovedRows 50 150"},
 		"a commit in uncovered time":  {events: []event.Event{commit(100)}, missing: lost, rows: "100 Done (excused)", spans: "RemovedRows 50 150"},
-		"an intrusion":                {events: []event.Event{commit(100)}, entries: []Entry{entry(1, 100, "")}, rows: "100 Done"},
-		"clocks ten minutes apart":    {events: []event.Event{mint(100, 201)}, entries: []Entry{skewed}, rows: "100 Done jane"},
+		"an intrusion":                {events: []event.Event{commit(100)}, entries: []audit.Entry{entry(1, 100, "")}, rows: "100 Done"},
+		"clocks ten minutes apart":    {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just before the range": {
-			events: []event.Event{mint(100, 201)}, entries: []Entry{entry(1, 102, "jane")}, options: Options{Start: second(101)},
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{Start: second(101)},
 		},
 	} {
 		for _, listed := range []bool{true, false} {
@@ -91,17 +92,17 @@ func TestChecker(t *testing.T) {
 				continue
 			}
 			t.Run(fmt.Sprint(name, "/listed=", listed), func(t *testing.T) {
-				var h *History
+				var h *audit.Account
 				o := c.options
 				if c.entries != nil {
-					h = &History{Namespace: "tenant-acme", Credential: "postgres-orders.app", Created: start, Entries: c.entries}
+					h = &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: c.entries}
 				}
 				if listed && h != nil {
-					o.Listed = []*History{h}
+					o.Listed = []*audit.Account{h}
 				}
-				o.Now, o.Coverage, o.Lookup = second(3600), &coverage.Coverage{Missing: c.missing}, func(string, string) *History { return h }
+				o.Now, o.Coverage, o.Lookup = second(3600), &coverage.Coverage{Missing: c.missing}, func(string, string) *audit.Account { return h }
 				var rows, spans []string
-				checker := New(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
+				checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
 				require.NoError(t, archive.ChangesOf(c.events, archive.Query{},
 					archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: attribution.JoinOptions{Now: o.Now}}, checker.Add))
 				require.NoError(t, checker.Flush())

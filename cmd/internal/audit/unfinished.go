@@ -1,4 +1,4 @@
-package secretaccess
+package audit
 
 import (
 	"bufio"
@@ -15,22 +15,16 @@ import (
 // maxUnfinished is how many requests wait in memory for their final event.
 const maxUnfinished = 2000
 
-// An origin is an event and its cluster.
-type origin struct {
-	Event   event.Event
-	Cluster string
-}
-
 // unfinished holds the latest stage of the requests without a final event so far. It may be in any later file, so
 // those that do not fit in memory go to a temporary file. Events have no bodies.
 type unfinished struct {
-	events  map[fingerprint]*origin
+	events  map[fingerprint]*Request
 	file    *os.File
 	failure error // of the file; from then on, everything stays in memory
 }
 
-func (u *unfinished) add(request fingerprint, o *origin) {
-	if known := u.events[request]; known == nil || known.Event.Stage != responseStarted {
+func (u *unfinished) add(request fingerprint, o *Request) {
+	if known := u.events[request]; known == nil || known.Event.Stage != ResponseStarted {
 		u.events[request] = o
 	}
 	if len(u.events) > maxUnfinished && u.failure == nil {
@@ -62,12 +56,12 @@ func (u *unfinished) spill() (err error) {
 }
 
 // drain calls handle with every event, the later stage first. A request can occur more than once.
-func (u *unfinished) drain(handle func(*origin)) error {
+func (u *unfinished) drain(handle func(*Request)) error {
 	if u.file != nil {
 		defer os.Remove(u.file.Name())
 		defer u.file.Close()
 	}
-	for _, stage := range []event.Stage{responseStarted, event.RequestReceived} {
+	for _, stage := range []event.Stage{ResponseStarted, event.RequestReceived} {
 		for _, o := range u.events {
 			if o.Event.Stage == stage {
 				handle(o)
@@ -80,7 +74,7 @@ func (u *unfinished) drain(handle func(*origin)) error {
 	return nil
 }
 
-func (u *unfinished) read(stage event.Stage, handle func(*origin)) error {
+func (u *unfinished) read(stage event.Stage, handle func(*Request)) error {
 	if u.file == nil {
 		return nil
 	}
@@ -90,7 +84,7 @@ func (u *unfinished) read(stage event.Stage, handle func(*origin)) error {
 			return nil
 		}
 		if text, ok := bytes.CutPrefix(line, []byte(stage)); ok && err == nil {
-			var o origin
+			var o Request
 			if err = jsonv2.Unmarshal(text, &o); err == nil {
 				handle(&o)
 			}

@@ -1,10 +1,11 @@
-package secretaccess
+package who
 
 import (
 	"iter"
 	"slices"
 	"strings"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -13,16 +14,16 @@ const (
 	maxRepeats = 100
 	// maxUnfolded bounds the repeats that are kept in all. Beyond it, people are folded sooner.
 	maxUnfolded = 20_000
-	// Beyond so many addresses, a user's repeats are one row, unless Query.EveryAddress is set. Pods change their address
+	// Beyond so many addresses, a user's repeats are one row, unless AccessQuery.EveryAddress is set. Pods change their address
 	// with each restart.
 	maxAutomatedAddresses, maxPersonAddresses = 16, 100
-	// MaxExtraAddresses bounds the addresses that Query.EveryAddress adds, over all users.
+	// MaxExtraAddresses bounds the addresses that AccessQuery.EveryAddress adds, over all users.
 	MaxExtraAddresses = 100_000
 )
 
 type groupKey struct {
 	actor                                     attribution.Actor
-	access                                    Access
+	access                                    audit.Access
 	effect                                    attribution.Effect
 	cluster, namespace, secret, verb, program string
 	code                                      int
@@ -30,11 +31,11 @@ type groupKey struct {
 
 // A group is the repeats of a request from one address, or from many.
 type group struct {
-	folded Row
-	each   []Row // nil if there is one, or once they are folded
+	folded AccessRow
+	each   []AccessRow // nil if there is one, or once they are folded
 }
 
-// An extraKey identifies a group that only Query.EveryAddress keeps.
+// An extraKey identifies a group that only AccessQuery.EveryAddress keeps.
 type extraKey struct {
 	first    *group // of its groupKey
 	address  string
@@ -52,12 +53,12 @@ type folder struct {
 	overflowed   bool
 }
 
-func keyOf(r *Row) groupKey {
+func keyOf(r *AccessRow) groupKey {
 	program, _, _ := strings.Cut(r.UserAgent, "/")
 	return groupKey{r.Actor(), r.Access, r.Effect, r.Cluster, r.Namespace, r.Secret, r.Verb, program, r.Code}
 }
 
-func (f *folder) add(r Row) {
+func (f *folder) add(r AccessRow) {
 	// The strings of an event are slices of its whole line.
 	for _, s := range []*string{&r.Namespace, &r.Secret, &r.Verb, &r.Who, &r.ActingAs, &r.Person, &r.Token, &r.Pod, &r.Address, &r.UserAgent, &r.Selector, &r.AuditID} {
 		*s = strings.Clone(*s)
@@ -82,7 +83,7 @@ func (f *folder) add(r Row) {
 	}
 }
 
-func (f *folder) addExtra(first *group, r Row) {
+func (f *folder) addExtra(first *group, r AccessRow) {
 	own, overflow := extraKey{first: first, address: r.Address}, extraKey{first: first, overflow: true}
 	switch {
 	case f.extra[own] != nil:
@@ -114,11 +115,11 @@ func (f *folder) allGroups() iter.Seq[*group] {
 	}
 }
 
-func (f *folder) repeat(g *group, r Row) {
+func (f *folder) repeat(g *group, r AccessRow) {
 	if r.Automated || g.folded.Count >= f.repeats {
 		f.fold(g)
 	} else if g.each == nil && g.folded.Count == 1 {
-		g.each, f.unfolded = []Row{g.folded, r}, f.unfolded+2
+		g.each, f.unfolded = []AccessRow{g.folded, r}, f.unfolded+2
 	} else if g.each != nil {
 		g.each, f.unfolded = append(g.each, r), f.unfolded+1
 	}
@@ -135,7 +136,7 @@ func (f *folder) repeat(g *group, r Row) {
 func (f *folder) fold(g *group) { g.each, f.unfolded = nil, f.unfolded-len(g.each) }
 
 // merge keeps the details of the newer row.
-func (r *Row) merge(other Row) {
+func (r *AccessRow) merge(other AccessRow) {
 	count, first, many := r.Count+other.Count, r.FirstTime, r.ManyAddresses
 	if other.FirstTime.Before(first) {
 		first = other.FirstTime
@@ -146,7 +147,7 @@ func (r *Row) merge(other Row) {
 	r.Count, r.FirstTime, r.ManyAddresses = count, first, many
 }
 
-func (f *folder) all() (rows []Row) {
+func (f *folder) all() (rows []AccessRow) {
 	for g := range f.allGroups() {
 		if rows = append(rows, g.each...); g.each == nil {
 			rows = append(rows, g.folded)

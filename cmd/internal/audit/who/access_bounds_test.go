@@ -1,19 +1,15 @@
-package secretaccess
+package who
 
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func TestChangingAddressesAreFolded(t *testing.T) {
@@ -28,21 +24,21 @@ func TestChangingAddressesAreFolded(t *testing.T) {
 	const job = "system:serviceaccount:ops:job"
 	require.Len(t, collect(db, from(job, maxAutomatedAddresses)...), maxAutomatedAddresses)
 	require.Len(t, collect(db, from("ada", maxPersonAddresses)...), maxPersonAddresses)
-	c := NewCollector(db)
+	c := newMergingCollector(db)
 	for _, e := range slices.Backward(from(job, 200)) {
 		c.Add(e)
 	}
 	rows, err := c.Rows(0)
 	require.NoError(t, err)
 	require.Len(t, rows, 1)
-	require.Equal(t, []any{200, true, "10.0.0.199", start}, []any{rows[0].Count, rows[0].ManyAddresses, rows[0].Address, rows[0].FirstTime.Truncate(time.Second)})
+	require.Equal(t, []any{200, true, "10.0.0.199", accessStart}, []any{rows[0].Count, rows[0].ManyAddresses, rows[0].Address, rows[0].FirstTime.Truncate(time.Second)})
 }
 
 // With EveryAddress, the rows count each user's requests from each address exactly.
 func TestEveryAddress(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		c := NewCollector(Query{Namespace: "shop", Name: "db", EveryAddress: true})
+		c := newMergingCollector(AccessQuery{Namespace: "shop", Name: "db", EveryAddress: true})
 		want, got := map[[2]string]int{}, map[[2]string]int{}
 		addresses := 1 + random.IntN(3*maxPersonAddresses)
 		for _, n := range random.Perm(1000) {
@@ -63,7 +59,7 @@ func TestEveryAddress(t *testing.T) {
 }
 
 func TestRepeatsOfManyPeopleAreBounded(t *testing.T) {
-	c := NewCollector(db)
+	c := newMergingCollector(db)
 	for n := range 2 * maxUnfolded {
 		c.Add(request(n, fmt.Sprint("user", n%500), "get", "db", ""))
 	}
@@ -77,36 +73,4 @@ func TestRepeatsOfManyPeopleAreBounded(t *testing.T) {
 		total += r.Count
 	}
 	require.Equal(t, 2*maxUnfolded+2, total)
-}
-
-func TestUnfinishedRequestsLeaveMemoryAndStayExact(t *testing.T) {
-	const requests = 3 * maxUnfinished / 2
-	for _, writable := range []bool{true, false} {
-		directory := t.TempDir()
-		if t.Setenv("TMPDIR", directory); !writable {
-			t.Setenv("TMPDIR", filepath.Join(directory, "absent"))
-		}
-		c := NewCollector(db)
-		for n := range 2 * requests { // each twice
-			e := request(n%requests, "system:node:a", "watch", "db", "")
-			c.Add(auditlog.Received(e))
-			if e.Stage = responseStarted; n%3 == 0 {
-				c.Add(e)
-			}
-		}
-		require.Equal(t, writable, len(c.pending.events) <= maxUnfinished)
-		for n := 1; n < requests; n += 3 {
-			c.Add(auditlog.Refused(request(n, "system:node:a", "watch", "db", "")))
-		}
-		rows, err := c.Rows(0)
-		require.NoError(t, err)
-		counts := map[attribution.Effect]int{attribution.EffectRefused: c.Refused}
-		for _, r := range rows {
-			counts[r.Effect] += r.Count
-		}
-		require.Equal(t, map[attribution.Effect]int{attribution.EffectDone: requests / 3, attribution.EffectRefused: requests / 3, attribution.EffectUnknown: requests / 3}, counts)
-		left, err := os.ReadDir(directory)
-		require.NoError(t, err)
-		require.Empty(t, left)
-	}
 }

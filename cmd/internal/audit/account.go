@@ -1,0 +1,55 @@
+package audit
+
+import (
+	"time"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/attribution"
+)
+
+// An Account is what the Credential view says about a password.
+type Account struct {
+	Namespace, Name, UID string
+	Created              time.Time
+	Deleting             bool
+	// Plaintext and Hashed describe the stored form. Neither is set for a webhook's format.
+	Plaintext, Hashed bool
+
+	Entries []Entry // the newest operations, newest first; none if the ledger is broken
+	ID      string  // of the newest operation
+	Partial bool    // Entries lacks older operations, or direct writes
+
+	// These describe the current password.
+	NotIssued, Revoked, Migrated bool
+	Conflict                     bool // several users' requests match the newest operation
+	OutOfBand                    bool
+	Writers                      []attribution.Actor
+	NotApplied                   bool
+	Waiting                      string // why the application has not applied it, if it says
+
+	HasOutOfBandFinding bool // at any revision
+}
+
+// An Entry is one operation of an account's history.
+type Entry struct {
+	coverage.Entry
+	ID                    string
+	ResponseUnknown       bool
+	Pending, Unattributed bool // it names no user yet, or for good
+	Disputed              bool // the audit log and the ledger disagree on its user
+	InGap                 bool
+}
+
+// ForJoin returns the account as a Joiner takes it, or nil if it is gone or being deleted.
+func (a *Account) ForJoin() *attribution.Account {
+	if a == nil || a.Deleting {
+		return nil
+	}
+	account := &attribution.Account{UID: a.UID, Created: a.Created}
+	for _, e := range a.Entries {
+		account.Operations = append(account.Operations, attribution.Operation{
+			Operation: e.Operation, At: e.At, By: e.By, ImpersonatedBy: e.ImpersonatedBy, ResponseUnknown: e.ResponseUnknown, Skewed: e.Skewed,
+		})
+	}
+	return account
+}

@@ -1,0 +1,118 @@
+package exposure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/ledger"
+)
+
+// readSources reads the files of --log, and then what the cluster adds.
+func (s *Search) readSources(ctx context.Context, cluster audit.Cluster) error {
+	if len(s.Logs) > 0 {
+		if err := s.readLogs(ctx); err != nil {
+			return err
+		}
+	}
+	if cluster != nil {
+		return s.readCluster(ctx, cluster)
+	}
+	s.Notes = append(s.Notes, "The Credential view was not read. For passwords that were minted outside this period, run mintlog exposure.")
+	return cli.Unless(len(s.Logs) > 0, "--log is required")
+}
+
+func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
+	covered, err := source.Requests(ctx, audit.RequestQuery{Start: s.Since, Now: s.Now, Sender: s.Word(), NeedsReads: true}, s.Collector)
+	if err != nil {
+		return err
+	}
+	s.exclude(covered.Missing...)
+	if covered.Summary != "" {
+		s.Notes = append(s.Notes, covered.Summary)
+	}
+	s.incomplete = covered.Incomplete
+	return nil
+}
+
+func (s *Search) readLogs(ctx context.Context) error {
+	progress := s.command.ErrOrStderr()
+	files := &logfile.Source{
+		Paths: s.Logs, Cluster: logfile.Cluster(s.command.Flags()), Stdin: s.command.InOrStdin(), Progress: progress,
+		Warn: func(format string, a ...any) { fmt.Fprintf(progress, format+"\n", a...) },
+	}
+	if err := s.readRequests(ctx, files); err != nil {
+		return err
+	}
+	if clusters := files.Logs.Clusters; len(clusters) > 1 { // a write in one would seem to replace a value in another
+		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(clusters, ", "))
+	}
+	return nil
+}
+
+func (s *Search) readCluster(ctx context.Context, cluster audit.Cluster) error {
+	settings, _ := cluster.Find(ctx) // a tenant may still list credentials
+	s.Own = attribution.InNamespace(settings.Namespace)
+	var logErr error
+	if len(s.Logs) == 0 {
+		logErr = s.readArchive(ctx, cluster)
+	}
+	if logErr != nil {
+		s.exclude(audit.NotChecked("reads of Secrets are unknown", logErr))
+	}
+	// The view is read last, so that it has every mint that the log has.
+	viewErr := s.readView(ctx, cluster)
+	if viewErr != nil && logErr != nil {
+		return fmt.Errorf("no source is available.\nCredential view: %w\nAudit log: %w", viewErr, logErr)
+	} else if viewErr != nil {
+		s.exclude(audit.NotChecked("cannot read the Credential view, so passwords that the log lacks are unknown", viewErr))
+	}
+	return cmp.Or(ctx.Err(), cluster.Validate())
+}
+
+func (s *Search) readArchive(ctx context.Context, cluster audit.Cluster) error {
+	archive, err := cluster.Archive()
+	if err != nil {
+		return err
+	}
+	if err := cluster.ReadSeals(ctx); err != nil {
+		s.exclude(audit.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps are unknown", err))
+	}
+	return s.readRequests(ctx, archive)
+}
+
+func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
+	view, err := cluster.View()
+	if err != nil {
+		return err
+	}
+	accounts, omitted, err := view.List(ctx, s.Namespace, "")
+	if err != nil {
+		return err
+	}
+	if len(omitted) > 0 {
+		s.exclude(audit.NotChecked("the Credential view omits some namespaces", errors.New(strings.Join(omitted, "; "))))
+	}
+	for _, a := range accounts {
+		if h := a.Entries; len(h) > 0 && h[0].Operation == ledger.Mint && h[0].Pending {
+			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
+		}
+	}
+	s.Accounts = accounts
+	s.Notes = append(s.Notes, fmt.Sprintf("Accounts checked in the Credential view: %d.", len(accounts)))
+	return nil
+}
+
+// exclude records what a source cannot speak for.
+func (s *Search) exclude(spans ...coverage.Span) {
+	for _, span := range spans {
+		s.Coverage.Exclude(span)
+	}
+}

@@ -1,0 +1,98 @@
+// Package live answers from a running installation: its VictoriaLogs is an audit.Source, and its credentials API an audit.View.
+package live
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/projector/seals"
+)
+
+// A Cluster is the audit.Cluster of one command.
+type Cluster struct {
+	command          string // for the user agent
+	checksSignatures bool   // the command has the flags for keys
+
+	archive    connect.ArchiveFlags
+	kubernetes connect.ClusterFlags
+	keys       connect.KeyFlags
+
+	mintlog *connect.Installation
+	record  seals.Record
+}
+
+// ForWho returns the cluster of the who command.
+func ForWho() *Cluster { return &Cluster{command: "who", checksSignatures: true} }
+
+// ForExposure returns the cluster of the exposure command.
+func ForExposure() *Cluster { return &Cluster{command: "exposure"} }
+
+func (c *Cluster) Bind(flags *pflag.FlagSet) {
+	c.archive.Bind(flags)
+	c.kubernetes.BindPerson(flags)
+	if c.checksSignatures {
+		c.keys.Bind(flags)
+	}
+}
+
+func (c *Cluster) Validate() error { return c.archive.Validate() }
+
+func (c *Cluster) Find(ctx context.Context) (_ audit.Settings, err error) {
+	c.mintlog, err = c.kubernetes.FindInstallation(ctx, c.command)
+	settings := SettingsOf(c.mintlog)
+	settings.PortForward = c.mintlog.Forward() + c.kubernetes.Arguments()
+	return settings, markForbidden(err)
+}
+
+// SettingsOf returns what the arguments of an installation's components set.
+func SettingsOf(mintlog *connect.Installation) audit.Settings {
+	settings := audit.Settings{Namespace: mintlog.Namespace}
+	if users := mintlog.Told["--own-user"]; users != "" {
+		settings.OwnUsers = strings.Split(users, ",")
+	}
+	settings.Deadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
+	return settings
+}
+
+func (c *Cluster) Archive() (audit.Source, error) {
+	if c.archive.URL == "" {
+		return nil, audit.ErrNoArchive
+	}
+	archived, err := c.archive.OpenOf(c.mintlog)
+	return &Source{Archive: archived, Record: &c.record}, err
+}
+
+func (c *Cluster) ReadSeals(ctx context.Context) error {
+	record, err := c.keys.Load(ctx, c.mintlog)
+	if err == nil || len(c.record.Keys) == 0 {
+		c.record = *record
+	}
+	if err != nil {
+		return err
+	}
+	return cli.Unless(record.HasGaps, "the projector has not written it")
+}
+
+// View also works if Find failed: a tenant may read credentials, but not the installation.
+func (c *Cluster) View() (_ audit.View, err error) {
+	if c.mintlog.Cluster == nil {
+		if c.mintlog.Cluster, err = c.kubernetes.Connect(c.command); err != nil {
+			return nil, err
+		}
+	}
+	return view{c.mintlog}, nil
+}
+
+func markForbidden(err error) error {
+	if apierrors.IsForbidden(err) {
+		return audit.ForbiddenError{Err: err}
+	}
+	return err
+}
