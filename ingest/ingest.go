@@ -6,6 +6,9 @@
 // moves no checkpoint and answers no request before that. What a log holds is hostile until it is decoded: most of an
 // event is the client's to choose. And a line that cannot be used is counted with a reason, and never stops the rest. If it
 // can hold a relevant event, the source records a gap before it moves on.
+//
+// The fast decoder (compact.go) handles only kube-apiserver's exact layout and leaves everything else to the JSON library.
+// A differential test keeps the two equal.
 package ingest
 
 import (

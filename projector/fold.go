@@ -1,5 +1,22 @@
 // Package projector makes the history of an account out of its ledger and the audit log. Fold is the whole of the
 // judgement and touches nothing; Loop reads and writes around it.
+//
+// Requests without a response are processed late: 11 s after they end, or 71 s if only RequestReceived is known. The mint
+// server can commit a request after its client has disconnected. The events wait in the stream, and the projector holds at
+// most 1,000 of each type, so a flood cannot exhaust its memory.
+//
+// Such a request is not attributed while another user's request with the same audit ID can still end (contested.go),
+// because that user may have impersonated the caller. The projector does not read refusals, so it waits a minute, or for
+// the replay of its own gap. Only the timing changes: the fold, and so verify, reach the same result.
+//
+// A direct write names a user only if there is one candidate, because the last writer of a Secret need not have set the
+// password. The events of direct writes are copied to a second key of the evidence bucket, because 0.3.0 removes them from
+// the first.
+//
+// Events of an unreadable account are parked in the evidence bucket (parked.go), because the projector cannot distinguish a
+// deleted account from one that is not granted yet.
+//
+// Each history is recomputed at every start (upgrade.go), because a rollback would leave a record of completion stale.
 package projector
 
 import (

@@ -14,6 +14,9 @@
 // What it cannot see: a file that came and went between two looks while the one before it stayed; one in the middle that
 // somebody deleted while the Tailer was down; what is missing since a checkpoint that somebody deleted; and lines that are
 // added to a rotated file after its successor has one. kube-apiserver closes a file before it renames it.
+//
+// Clients can cause any number of denied or aborted requests. While those are being stored, the Tailer reads ahead for
+// successful ones (scout.go).
 package file
 
 import (

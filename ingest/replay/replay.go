@@ -1,4 +1,7 @@
 // Package replay publishes archived events to the stream again, and closes the gaps that they fill.
+//
+// Only another pipeline's events close a gap in an audit log, because mintlog's own rows passed through the ingest that has
+// the gap.
 package replay
 
 import (

@@ -10,6 +10,9 @@
 // then dropped. Longer outages than that are survived by the audit log's files only. Each is recorded as a gap, whether
 // nothing could be published or no receiver was there. What kube-apiserver itself drops, because its buffer is full or
 // it is killed, nobody tells the receiver.
+//
+// An expired client certificate is refused after the handshake. Only a completed handshake proves that the sender has the
+// key, so a copy of the certificate is not enough to record a gap.
 package webhook
 
 import (

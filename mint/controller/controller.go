@@ -3,6 +3,12 @@
 //
 // It decides by what the informers have. Where that is behind, the API server refuses what is written upon it, and the
 // application is looked at again.
+//
+// The controller has neither bind nor escalate, so kube-apiserver checks each Role that it creates. That makes seeding
+// slower but limits a compromised controller.
+//
+// An AccountSet's logins are recorded in a ConfigMap that has no owner, because the engine keeps their passwords after the
+// Secrets are deleted. It is read live and patched by key, so no stale write undoes another.
 package controller
 
 import (

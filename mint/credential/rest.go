@@ -1,5 +1,14 @@
 // Package credential serves the credentials API: the view of an account, and the operations that change its password.
 // A credential has no storage of its own; it is read from its account Secret.
+//
+// A full ledger returns 429. Clients choose audit IDs, so the ledger must remember one for as long as the log can deliver
+// another event with it. An invalid definition returns 404, not 503, because in the audit log a 5xx request may have
+// changed a password.
+//
+// A mint costs about twice a TokenRequest plus a Secret update. It hashes with PostgreSQL's 4,096 iterations, because
+// hashing in advance would keep future passwords in memory. It reads the Secret live, to tell a concurrent mint from a
+// stale cache. The admission policy keeps changes from bypassing the ledger, and verify needs the timestamps in
+// managedFields.
 package credential
 
 import (

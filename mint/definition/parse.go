@@ -1,5 +1,8 @@
 // Package definition reads the block spec.credentials of an ApplicationDefinition, which says which accounts the
 // applications of a kind have and how their passwords are stored, and yields the accounts of one application.
+//
+// valuesPath must start with "_", because Cozystack lets tenants override every other value. The valuesFrom entry is not
+// optional, so a missing Secret blocks an upgrade instead of deploying it without a password.
 package definition
 
 import (

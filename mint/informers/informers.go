@@ -3,6 +3,13 @@
 // on a read.
 //
 // Everything it returns is shared by all readers: it must not be changed.
+//
+// Secrets and HelmReleases are watched per namespace, because they can hold passwords. AccountSets, Roles and RoleBindings
+// hold none, and have one cluster-wide watch each to save memory.
+//
+// Under access by name, each Secret has its own watch. The Roles are watched too, because kube-apiserver does not end a
+// watch whose permission is removed. If a namespace is enrolled both ways, the whole enrollment wins. To bound the memory
+// of these watches, the GC percentage falls with their number unless GOGC is set (gc.go).
 package informers
 
 import (

@@ -1,6 +1,8 @@
 // Package migrate converts the passwords of applications that already run: an account Secret gets the stored form of the
 // password that is in use, and once the application has a chart that reads those, the plaintext goes. It works with an
 // administrator's own rights. Whatever of it is stopped between two requests goes on when it is run again.
+//
+// The legacy Secret is kept until "finish", so that a chart upgrade cannot delete the only copy of a changed password.
 package migrate
 
 import (

@@ -1,5 +1,8 @@
 // Package server is the aggregated API server around the storage of credentials: it lets in what comes through
 // kube-apiserver's front proxy and stands in its audit log, and nothing else.
+//
+// A flood of timed-out requests repeats TLS handshakes. HTTP/2 would avoid them, but hides the Expect header that the
+// server must reject.
 package server
 
 import (

@@ -1,4 +1,7 @@
 // Package verify checks the archive against its seals, and the history on each account Secret against the archive.
+//
+// A repair asks the projector instead of writing Secrets, because the last writer of a Secret need not have set the
+// password.
 package verify
 
 import (

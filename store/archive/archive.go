@@ -1,5 +1,12 @@
 // Package archive keeps audit events in VictoriaLogs, in the flat shape that Cozystack's own pipeline writes, so that
 // one query serves both, and reads them back as the events they were.
+//
+// The archiver acknowledges an event once it is in a sealed batch. Batches wait in their own stream, which fixes their
+// order across crashes. Change rows pass through the same stream, whose conditional append lets only one replica write a
+// row. Their batches count no sealed rows, so 0.3.0 skips them.
+//
+// Archiving and verification are limited by mintlog's CPU time, not by VictoriaLogs. Verification reads the archive twice,
+// once for the change rows.
 package archive
 
 import (

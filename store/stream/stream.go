@@ -5,6 +5,9 @@
 //
 // The server is embedded in the process, or an external NATS by URL. An embedded server fsyncs every message before it
 // acknowledges it. An external one does so only if its own configuration says sync_interval: always.
+//
+// The streams that clients can flood are bounded. The main stream accepts messages only after its consumers exist, because
+// it retains a message only for existing consumers.
 package stream
 
 import (

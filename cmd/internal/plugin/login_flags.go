@@ -1,4 +1,3 @@
-// Package login checks a password by logging in to PostgreSQL or MariaDB.
 package plugin
 
 import (

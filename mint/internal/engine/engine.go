@@ -1,4 +1,7 @@
 // Package engine reads from the objects of an engine's operator whether it has applied a password.
+//
+// The status is computed on each read and never stored. Writing it to the Secret would trigger the operator, which would
+// report a new version, in an endless loop.
 package engine
 
 import (

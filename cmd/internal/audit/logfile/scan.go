@@ -1,5 +1,12 @@
 // Package logfile reads saved audit logs for the offline commands. It detects each file's compression, encoding and
 // shape, and reads files, and sections of large files, in parallel.
+//
+// An unreadable line fails a search unless it shows that it is about something else. The absence of a word proves nothing
+// about a line that was cut.
+//
+// Large logs are mapped into memory, because copying a file takes longer than searching it. Truncation during the search is
+// reported. A search of a plain log takes about twice as long as ripgrep, which only searches for words: it also decodes
+// and folds the matches, checks each line for damage and time, and unmaps the file.
 package logfile
 
 import (
