@@ -41,7 +41,6 @@ func (s *Stored) Signer() ed25519.PublicKey {
 type Missing struct {
 	Row
 	Correction bool // the change has a row, which says something else
-	InGap      bool
 }
 
 // A Comparison takes the stored rows of a period, and then its changes.
@@ -83,7 +82,7 @@ func (c *Comparison) AddChange(change *attribution.Change) {
 	_, contradicted := c.Missing[ids[0]]
 	if !hasRows && isFinal(change) && change.Effect != attribution.EffectRefused && change.Class.Outcome != attribution.DryRun &&
 		(!contradicted || change.Effect == attribution.EffectDone) {
-		c.Missing[ids[0]] = Missing{Row: render(c.cluster, change, ids[0], 1), InGap: change.InGap}
+		c.Missing[ids[0]] = Missing{Row: render(c.cluster, change, ids[0], 1)}
 	}
 }
 
@@ -92,19 +91,40 @@ func isFinal(c *attribution.Change) bool { return !c.Pending || Conclusive(c.Cla
 func (c *Comparison) compare(id string, change *attribution.Change) {
 	rows, newest := c.Stored[id], 0
 	for _, s := range rows {
-		s.Derived, s.Matches = true, s.Matches || s.digest == render(c.cluster, change, id, s.revision).digest()
+		s.Derived, s.Matches = true, s.Matches || c.describes(s, id, change)
 		newest = max(newest, s.revision)
 	}
 	if slices.ContainsFunc(rows, func(s *Stored) bool { return s.Matches && s.revision == newest }) {
 		delete(c.Missing, id)
 	} else if isFinal(change) {
-		c.Missing[id] = Missing{Row: render(c.cluster, change, id, min(newest+1, maxRevision)), Correction: true, InGap: change.InGap}
+		c.Missing[id] = Missing{Row: render(c.cluster, change, id, min(newest+1, maxRevision)), Correction: true}
 	}
 }
 
-// Reopened returns the gaps as if none were closed. A replay closes a gap with unsigned events, which no row rests on.
-func Reopened(gaps []gap.Gap) []gap.Gap {
-	gaps = slices.Clone(gaps)
+// describes reports whether a stored row needs no correction.
+func (c *Comparison) describes(s *Stored, id string, change *attribution.Change) bool {
+	says := func(change *attribution.Change) bool {
+		return s.digest == render(c.cluster, change, id, s.revision).digest()
+	}
+	if says(change) {
+		return true
+	}
+	other := *change
+	switch {
+	case change.Presumed(): // as 0.4.0 wrote it
+		other.Effect = attribution.EffectDone
+	case change.Effect == attribution.EffectFailed: // the archiver knew of a loss, which may be forgotten by now
+		other.Effect = attribution.EffectUnknown
+	default: // the same for a commit without a request
+		other.InGap = true
+	}
+	return says(&other)
+}
+
+// SignedGaps returns the gaps in the signed events, all open: a replay closes a gap with unsigned events, which no row
+// rests on. The archive lacks nothing in a gap of the projector.
+func SignedGaps(gaps []gap.Gap) []gap.Gap {
+	gaps = slices.DeleteFunc(slices.Clone(gaps), func(g gap.Gap) bool { return g.Source == gap.Projector })
 	for i := range gaps {
 		gaps[i].ClosedAt = time.Time{}
 	}

@@ -21,6 +21,7 @@ import (
 	auditinternal "k8s.io/apiserver/pkg/apis/audit"
 	"k8s.io/utils/lru"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -404,6 +405,7 @@ func (m *minter) write(ctx context.Context, d draft, base, next *corev1.Secret) 
 }
 
 // send creates or updates the Secret under the caller's audit id, so that the log holds the commit beside the request.
+// Clients choose audit IDs, so the URI also identifies the caller.
 // Neither client-go nor kube-apiserver goes on with it past the budget.
 func (m *minter) send(ctx context.Context, d draft, secret *corev1.Secret) error {
 	call, body := m.Client.RESTClient().Post(), any(secret)
@@ -423,6 +425,7 @@ func (m *minter) send(ctx context.Context, d draft, secret *corev1.Secret) error
 		call = call.Timeout(time.Until(deadline))
 	}
 	return call.Namespace(d.namespace).Resource("secrets").Param("fieldManager", "mintlog").
+		Param(match.CallerParameter, match.CallerDigest(d.auditID, d.operation, d.caller)).
 		SetHeader(auditinternal.HeaderAuditID, d.auditID).MaxRetries(0).Body(body).Do(ctx).Error()
 }
 

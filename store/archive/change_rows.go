@@ -64,7 +64,7 @@ func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeO
 		return nil, err
 	}
 	signed := *a
-	signed.trusts, o.Gaps = &trusts, change.Reopened(o.Gaps)
+	signed.trusts, o.Gaps = &trusts, change.SignedGaps(o.Gaps)
 	cutOff, err := a.isCutOff(ctx, chunk.from)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -65,7 +66,7 @@ func (c *Change) Effect() Effect {
 	switch effect := cmp.Or(c.effect, c.unwrap().Effect); {
 	case effect == attribution.EffectFailed:
 		return Unknown
-	case effect == attribution.EffectUnknown && c.effect == "" && c.Commit != nil:
+	case effect == attribution.EffectUnknown && c.effect == "" && c.Commit != nil && match.Confirm(c.Commit, &c.Event) == match.Confirmed:
 		return Done
 	default:
 		return Effect(effect)

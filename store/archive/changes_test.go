@@ -121,7 +121,7 @@ func TestWhatNobodyAskedMintlogForIsAChangeToo(t *testing.T) {
 	events = append(events, rehearsed)
 	write(6, "mallory", "patch", nil)
 	write(7, "mallory", "patch", func(e *event.Event) { e.ResponseStatus.Code = 403 })
-	write(8, "mallory", "patch", func(e *event.Event) { e.RequestURI += "?dryRun=All" })
+	write(8, "mallory", "patch", func(e *event.Event) { e.RequestURI += "&dryRun=All" })
 	write(9, "root", "update", func(e *event.Event) { e.ImpersonatedUser = &event.User{Username: auditlog.MintServer} })
 	write(10, "system:serviceaccount:kube-system:generic-garbage-collector", "patch", nil)
 	write(11, "system:serviceaccount:kube-system:generic-garbage-collector", "delete", nil)

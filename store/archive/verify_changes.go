@@ -56,7 +56,9 @@ func (c *checker) checkChangeRows(ctx context.Context, a *Archive) error {
 		for _, missing := range comparison.Missing {
 			at := missing.Time()
 			switch backfilled := at.Before(c.ChangeRows.From); {
-			case at.Before(c.Kept) || missing.InGap: // the archiver may know other gaps, and these are reported anyway
+			case at.Before(c.Kept):
+			case missing.Correction && len(attribution.OpenGaps(c.Gaps, at.Add(-attribution.CommitBefore), at.Add(attribution.CommitAfter))) > 0:
+				// The gap is reported, and the archiver may not have seen it yet.
 			case len(attribution.OpenGaps(losses, at, at.Add(lead))) > 0:
 			case c.ChangeRows.Until.IsZero(), backfilled && at.Before(c.ChangeRows.Skipped.Add(attribution.CommitAfter)), slices.ContainsFunc(underived, func(l *link) bool {
 				return !at.Before(l.first.Add(-attribution.CommitAfter)) && !at.After(l.last.Add(attribution.CommitAfter))

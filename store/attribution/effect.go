@@ -6,7 +6,8 @@ import "github.com/mintlog/mintlog/internal/match"
 // it. Only decide turns them into an Effect.
 type evidence struct {
 	// From the log.
-	committed      bool // it has a commit that no other request can own
+	committed      bool // it has a commit that confirms its user, and that no other request can own
+	presumed       bool // no other request can own its commit, which does not confirm its user
 	neverCommitted bool // it is complete, and has no commit
 	writtenLater   bool // a newer change wrote the same Secret
 
@@ -28,6 +29,10 @@ func (c *Change) Corroborate(found match.Corroboration) {
 	c.evidence.Corroboration = found
 	c.decide()
 }
+
+// Presumed reports whether a request of unknown effect is the only one in a complete log that can own a commit. That
+// is not evidence, but releases before 0.5.0 called such a request Done.
+func (c *Change) Presumed() bool { return c.Effect == EffectUnknown && c.evidence.presumed && !c.InGap }
 
 // decide sets the Effect from the record and the evidence. It never reads an earlier Effect.
 func (c *Change) decide() {

@@ -2,8 +2,10 @@ package attribution
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 )
@@ -27,6 +29,8 @@ type Joiner struct {
 	options JoinOptions
 	handle  func(*Change) error
 	waiting []*Change // newest first
+	merging []*Change // of the second that is being added, which follow waiting
+	second  int64
 	related map[requestKey][]*Change
 
 	logsCommits bool            // the log is seen to include mintlog's Secret writes
@@ -42,6 +46,10 @@ func NewJoiner(o JoinOptions, handle func(*Change) error) *Joiner {
 // Add takes the next record. Duplicates are harmless. It returns the handler's error.
 func (j *Joiner) Add(r Record) error {
 	position := cmp.Or(r.FiledAt, r.Event.RequestReceivedTimestamp)
+	if position.Unix() != j.second {
+		j.endSecond()
+		j.second = position.Unix()
+	}
 	for len(j.waiting) > 0 && position.Before(j.waiting[0].Event.RequestReceivedTimestamp.Add(-CommitAfter)) {
 		if err := j.emit(); err != nil {
 			return err
@@ -53,13 +61,33 @@ func (j *Joiner) Add(r Record) error {
 	key := keyOf(&r.Event)
 	c := NewChange(r)
 	j.logsCommits = j.logsCommits || c.isCommit()
-	j.waiting, j.related[key] = append(j.waiting, c), append(j.related[key], c)
+	j.merging, j.related[key] = append(j.merging, c), append(j.related[key], c)
 	c.merge(j.related[key])
 	return nil
 }
 
+// endSecond forgets the records that can no longer matter: those of one request all have the same second, and a refused
+// request owns no commit. Anyone can send refused requests, so they must not be held for as long as a commit can take.
+func (j *Joiner) endSecond() {
+	for _, c := range j.merging {
+		unwantedAttempt := !c.Event.Eligible() && !j.wants(c)
+		if !c.claimed && !unwantedAttempt {
+			j.waiting = append(j.waiting, c)
+			continue
+		}
+		key := keyOf(&c.Event)
+		if j.related[key] = slices.DeleteFunc(j.related[key], func(other *Change) bool { return other == c }); len(j.related[key]) == 0 {
+			delete(j.related, key)
+		}
+	}
+	j.merging = nil
+}
+
+func (j *Joiner) wants(c *Change) bool { return j.options.Wanted == nil || j.options.Wanted(&c.Event) }
+
 // Flush reports the remaining changes.
 func (j *Joiner) Flush() error {
+	j.endSecond()
 	for len(j.waiting) > 0 {
 		if err := j.emit(); err != nil {
 			return err
@@ -118,7 +146,7 @@ func (j *Joiner) emit() error {
 	if uid := c.AccountUID(); uid != "" && c.Class.Outcome == Succeeded && c.Signature != Unsigned {
 		j.alive[uid] = true
 	}
-	if c.isNoise() || j.options.Wanted != nil && !j.options.Wanted(&c.Event) {
+	if c.isNoise() || !j.wants(c) {
 		return nil
 	}
 	c.evidence.writtenLater = survived
@@ -146,7 +174,11 @@ func (j *Joiner) conclude(c *Change) {
 	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
 	_, ours := c.Event.Operation()
 	settled := ours && !c.Pending && !c.contested
-	c.evidence.committed = settled && c.Commit != nil
+	if settled && c.Commit != nil {
+		confirmation := match.Confirm(c.Commit, &c.Event)
+		c.evidence.committed = confirmation == match.Confirmed
+		c.evidence.presumed = confirmation == match.NoDigest || confirmation == match.Undecided
+	}
 	c.evidence.neverCommitted = settled && c.Commit == nil && !c.InGap && !c.uncertainCommit
 	c.decide()
 }
@@ -205,11 +237,16 @@ func (c *Change) requester(related []*Change) (best *Change) {
 	return best
 }
 
-// couldOwn reports whether c is a request that still lacks its commit and is close enough in time to this one.
+// couldOwn reports whether c is a request that still lacks its commit, is close enough in time to this one, and is not
+// ruled out by it.
 func (c *Change) couldOwn(commit *Change) bool {
 	_, ours := c.Event.Operation()
 	delay := commit.Event.RequestReceivedTimestamp.Sub(c.Event.RequestReceivedTimestamp)
-	return ours && !c.claimed && c.Commit == nil && c.Event.Eligible() && delay <= CommitAfter && delay >= -CommitBefore
+	available := ours && !c.claimed && c.Commit == nil && c.Event.Eligible()
+	if !available || delay > CommitAfter || delay < -CommitBefore {
+		return false
+	}
+	return c.Class.Outcome == Succeeded || match.Confirm(&commit.Event, &c.Event) != match.SomebodyElses
 }
 
 func hasSignedCommit(related []*Change) bool {

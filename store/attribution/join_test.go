@@ -72,7 +72,8 @@ func expect(t *testing.T, o JoinOptions, all []Record, want ...string) {
 }
 
 func TestSignedRecordsWin(t *testing.T) {
-	commit, done, lost := write(auditlog.MintServer, "update"), mint("root", 201), mint("root", 503)
+	done, lost := mint("root", 201), mint("root", 503)
+	commit := auditlog.Commit(done, time.Millisecond)
 	f := func(signed, unsigned []event.Event, want ...string) {
 		t.Helper()
 		expect(t, JoinOptions{}, append(records(Signed, signed...), records(Unsigned, unsigned...)...), want...)
@@ -158,4 +159,69 @@ func TestComponentsCoverBothModesAndNoOtherServiceAccount(t *testing.T) {
 	} {
 		assert.Equal(t, want, own.Has(user), user)
 	}
+}
+
+func TestANameNeedsEvidence(t *testing.T) {
+	jane, ivan := mint("jane", 503), later(mint("ivan", 503), -time.Second)
+	commit, withoutDigest := auditlog.Commit(jane, time.Millisecond), write(auditlog.MintServer, "update")
+	revoke, asJane := mint("jane", 503), mint("root", 503)
+	revoke.ObjectRef.Subresource, asJane.ImpersonatedUser = "revoke", &event.User{Username: "jane "}
+	inGap := JoinOptions{Gaps: []gap.Gap{{From: noon, Until: noon.Add(time.Second)}}}
+	byJane := withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane", ResponseUnknown: true})
+	f := func(name string, o JoinOptions, all []Record, want ...string) {
+		t.Run(name, func(t *testing.T) { expect(t, o, all, want...) })
+	}
+	f("the commit confirms the user", inGap, records("", jane, commit), "jane Mint Done")
+	f("the commit confirms the effective user", inGap, records("", asJane, commit), "root Mint Done")
+	f("the commit decides between users", JoinOptions{}, records("", jane, ivan, commit), "jane Mint Done", "ivan Mint Failed")
+	f("another user", JoinOptions{}, records("", ivan, commit), "mint Unasked Done", "ivan Mint Failed")
+	f("another user in a gap", inGap, records("", ivan, commit), "mint Unasked Done", "ivan Mint Unknown")
+	f("another operation", JoinOptions{}, records("", revoke, commit), "mint Unasked Done", "jane Revoke Failed")
+	f("a possible impersonator", JoinOptions{}, records("", auditlog.Received(asJane), commit), "root Mint Unknown")
+	f("no digest", JoinOptions{}, records("", ivan, withoutDigest), "ivan Mint Unknown")
+	f("the history confirms the user", byJane, records("", jane, withoutDigest), "jane Mint Done")
+	f("the history names another user", byJane, records("", ivan, withoutDigest), "ivan Mint Unknown")
+}
+
+// Whichever events of several users' requests with one audit ID are lost, only the committed one is Done or Undone.
+func TestLostEventsNeverYieldAWrongName(t *testing.T) {
+	r, done := rand.New(rand.NewPCG(4, 7)), 0
+	for range 3000 {
+		caller := mint("jane", []int{201, 503}[r.IntN(2)])
+		commits := []event.Event{auditlog.Commit(caller, time.Millisecond), write(auditlog.MintServer, "update")}
+		events := []event.Event{caller, auditlog.Received(caller), commits[r.IntN(2)]}
+		for _, user := range []string{"ivan", "olga"} {
+			rival := later(mint(user, []int{409, 503}[r.IntN(2)]), time.Duration(r.IntN(20_000)-15_000)*time.Millisecond)
+			events = append(events, rival, auditlog.Received(rival))
+		}
+		events = slices.DeleteFunc(events, func(event.Event) bool { return r.IntN(3) == 0 })
+		slices.SortStableFunc(events, func(a, b event.Event) int { return b.RequestReceivedTimestamp.Compare(a.RequestReceivedTimestamp) })
+		o := []JoinOptions{{}, withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane"})}[r.IntN(2)]
+		o.Now = noon.Add(time.Hour)
+		j := NewJoiner(o, func(c *Change) error {
+			if c.Class.IsRequest() && (c.Effect == EffectDone || c.Effect == EffectUndone) {
+				done++
+				require.Equal(t, "jane", c.Event.User.Username, "%v", events)
+			}
+			return nil
+		})
+		for _, record := range records("", events...) {
+			require.NoError(t, j.Add(record))
+		}
+		require.NoError(t, j.Flush())
+	}
+	assert.Greater(t, done, 500)
+}
+
+func TestUnwantedRefusalsAreNotHeld(t *testing.T) {
+	const perSecond = 50
+	j := NewJoiner(JoinOptions{Wanted: (*event.Event).Eligible}, func(c *Change) error { return fmt.Errorf("unexpected change: %v", c) })
+	for i := 100 * perSecond; i > 0; i-- {
+		e := auditlog.Refused(auditlog.At(auditlog.Mint(noon, i), noon.Add(time.Duration(i)*time.Second/perSecond)))
+		for _, record := range records(Signed, auditlog.Received(e), e) {
+			require.NoError(t, j.Add(record))
+		}
+		require.LessOrEqual(t, len(j.waiting)+len(j.merging)+len(j.related), 3*perSecond)
+	}
+	require.NoError(t, j.Flush())
 }

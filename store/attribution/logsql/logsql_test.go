@@ -102,6 +102,9 @@ func TestQueriesAgreeWithTheGoRules(t *testing.T) {
 		t.Run("changes with a deadline of "+deadline.String(), func(t *testing.T) {
 			want, got := map[string][]string{}, map[string][]string{}
 			j := attribution.NewJoiner(attribution.JoinOptions{Now: time.Now(), Deadline: deadline}, func(c *attribution.Change) error {
+				if c.Presumed() { // LogsQL cannot compute the digest of a caller
+					c.Effect = attribution.EffectDone
+				}
 				if c.Effect != attribution.EffectRefused && c.Effect != attribution.EffectDryRun {
 					want[c.Event.AuditID] = append(want[c.Event.AuditID], c.Describe()+" by "+who(c))
 				}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -89,7 +90,10 @@ func Write(of event.Event, after time.Duration, user, verb string) event.Event {
 
 // Commit is the mint server's update of the Secret for a request.
 func Commit(of event.Event, after time.Duration) event.Event {
-	return Write(of, after, MintServer, "update")
+	commit := Write(of, after, MintServer, "update")
+	operation, _ := of.Operation()
+	commit.RequestURI += "?" + match.CallerParameter + "=" + match.CallerDigest(of.AuditID, operation, of.EffectiveUser())
+	return commit
 }
 
 // Identities tell events apart.
