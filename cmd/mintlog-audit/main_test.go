@@ -130,8 +130,8 @@ func TestUnreadableInput(t *testing.T) {
 		"a support bundle":               {[]string{both, klog, "kind: Policy\nrules:\n- resources: [\"secrets\"]\n", "{\n \"resources\": [\"secrets\"]\n}\n"}, ""},
 		"gcloud's YAML in a directory":   {[]string{both, "---\nprotoPayload:\n  methodName: io.k8s.core.v1.secrets.get\n"}, "--format=json"},
 		"CSV in a directory":             {[]string{both, "uri,verb\n/api/v1/namespaces/shop/secrets/orders-db,get\n"}, "CSV"},
-		"key-value pairs in a directory": {[]string{both, `{"values":[{"key":"auditID","value":"1"},{"key":"verb","value":"get"}]}`}, "flattened"},
-		"flattened rows in a directory":  {[]string{both, `[{"AuditId":"1","ObjectRef":{"resource":"secrets"}}]`}, "flattened"},
+		"key-value pairs in a directory": {[]string{both, `{"values":[{"key":"auditID","value":"1"},{"key":"verb","value":"get"}]}`}, "an audit ID but no stage"},
+		"flattened rows in a directory":  {[]string{both, `[{"AuditId":"1","ObjectRef":{"resource":"secrets"}}]`}, "an audit ID but no stage"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := run(t, whoDB, c.files...)

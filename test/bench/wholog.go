@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/store/event"
@@ -33,12 +34,20 @@ const (
 		FROM read_ndjson('%s', columns = {verb: 'VARCHAR', requestReceivedTimestamp: 'VARCHAR', "user": 'STRUCT(username VARCHAR)',
 			objectRef: 'STRUCT(resource VARCHAR, namespace VARCHAR, name VARCHAR)'})
 		WHERE objectRef.resource = 'secrets' AND "user".username = '` + whoLogUser + `' GROUP BY ALL`
+	// whoLogCSVSQL selects what whoLogFilter does. It parses the JSON only of rows that mention Secrets.
+	whoLogCSVSQL = `WITH candidates AS MATERIALIZED (
+			SELECT message FROM read_csv('%s', header = true, auto_detect = false, quote = '"', escape = '"', columns = {stamp: 'VARCHAR', message: 'VARCHAR'})
+			WHERE contains(message, '"secrets"'))
+		SELECT json_extract_string(message, ['$.requestReceivedTimestamp', '$.verb', '$.user.username']) FROM candidates
+		WHERE json_extract_string(message, '$.objectRef.resource') = 'secrets'
+			AND coalesce(json_extract_string(message, '$.objectRef.name'), 'orders-db') = 'orders-db'`
 )
 
 // A secretLog is a log in which every Secret event is a distinct request, by one of twenty users. One in five concerns orders-db.
 type secretLog struct {
 	events     int
 	cloudWatch bool // as "aws logs filter-log-events" prints it
+	csv        bool // as the console of Logs Insights downloads it
 	// If stage is set, every event is a watch of all Secrets at that stage, by a ServiceAccount at a new address.
 	stage event.Stage
 }
@@ -50,6 +59,9 @@ func (l secretLog) write(to io.Writer) error {
 			return fmt.Appendf(nil, "        {\n            \"logStreamName\": \"kube-apiserver-audit-0123456789abcdef0123456789abcdef\",\n"+
 				"            \"timestamp\": 1767225600000,\n            \"message\": %q,\n            \"ingestionTime\": 1767225600412,\n"+
 				"            \"eventId\": \"39410447812345678901234567890123456789012345678901234567\"\n        },\n", auditlog.Line(e, ""))
+		}
+		if l.csv {
+			return fmt.Appendf(nil, "2026-01-01 00:00:00.008,\"%s\"\n", strings.ReplaceAll(auditlog.Line(e, ""), `"`, `""`))
 		}
 		return auditLine(e, "")
 	}
@@ -75,6 +87,9 @@ func (l secretLog) write(to io.Writer) error {
 	w := bufio.NewWriterSize(to, 1<<20) // Flush returns the first error
 	if l.cloudWatch {
 		_, _ = w.WriteString("{\n    \"events\": [\n")
+	}
+	if l.csv {
+		_, _ = w.WriteString("@timestamp,@message\n")
 	}
 	for n := range l.events {
 		line := rest[n%len(rest)]
@@ -171,10 +186,10 @@ func (b *bencher) whoLog(ctx context.Context) (figures []figure, failed error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, export, zipped := b.path("secrets.log"), b.path("secrets.json"), b.path("secrets.log.gz")
-	for _, path := range []string{plain, export, zipped} {
+	plain, export, zipped, table := b.path("secrets.log"), b.path("secrets.json"), b.path("secrets.log.gz"), b.path("secrets.csv")
+	for _, path := range []string{plain, export, zipped, table} {
 		defer os.Remove(path)
-		if err := (secretLog{events: whoLogEvents, cloudWatch: path == export}).save(path); err != nil {
+		if err := (secretLog{events: whoLogEvents, cloudWatch: path == export, csv: path == table}).save(path); err != nil {
 			return nil, err
 		}
 	}
@@ -195,6 +210,8 @@ func (b *bencher) whoLog(ctx context.Context) (figures []figure, failed error) {
 		{"one Secret in the log with gzip; baseline: rg -z -F NAME", "≤ 0.5", whoLogRounds, who(zipped), []string{rg, "-z", "-F", "orders-db", zipped}, noRg},
 		{"all Secrets of one user; baseline: DuckDB's read_ndjson", "≤ 0.5", whoLogRounds,
 			[]string{program, "who", "secret/*", "--by", whoLogUser, "--log", plain}, []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogSQL, plain)}, noDuckDB},
+		{"one Secret in their CSV export; baseline: DuckDB's read_csv", "≤ 0.5", whoLogRounds,
+			who(table), []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogCSVSQL, table)}, noDuckDB},
 		{"one Secret, one run; baseline: the equivalent jq filter", "≤ 0.05", 1, who(plain), []string{jq, "-c", whoLogFilter, plain}, noJq},
 	} {
 		what := "mintlog-audit who, elapsed, " + c.what
@@ -214,6 +231,7 @@ func (b *bencher) whoLog(ctx context.Context) (figures []figure, failed error) {
 		log        secretLog
 	}{
 		{"5 million events on standard input", "(1250 times)", secretLog{events: 10 * whoLogEvents}},
+		{"the same as CSV", "(1250 times)", secretLog{events: 10 * whoLogEvents, csv: true}},
 		{"a million matching requests, each from another address", "(1000000 times)", secretLog{events: 1_000_000, stage: event.ResponseComplete}},
 		{"the same, all unfinished", "(1000000 times)", secretLog{events: 1_000_000, stage: "ResponseStarted"}},
 	} {

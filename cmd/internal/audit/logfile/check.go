@@ -80,7 +80,7 @@ func (f *logCheckFlags) check(c *cobra.Command, path string, total *checkCounts)
 		},
 	})
 	if err == nil {
-		log.finish(&results[0])
+		log.finish(results)
 	}
 	return log, err
 }

@@ -28,8 +28,9 @@ type checkedLog struct {
 	Problems []checkProblem `json:"problems"`
 	Counts   checkCounts    `json:"counts"`
 
-	total  *checkCounts
-	result *Result
+	total    *checkCounts
+	result   *Result
+	warnings []string
 }
 
 type checkProblem struct {
@@ -104,16 +105,39 @@ func (l *checkedLog) addProblem(p checkProblem, listed bool) {
 	}
 }
 
-func (l *checkedLog) finish(r *Result) {
-	l.result, l.Encoding = r, r.Layers
+// finish takes the result of the input, and those of its files if it is an archive. The first with events names the format.
+func (l *checkedLog) finish(results []Result) {
+	l.result = &results[0]
+	for i := range results {
+		if l.result.Events == 0 && results[i].Events > 0 {
+			l.result = &results[i]
+		}
+		l.addResult(&results[i])
+	}
+	r := l.result
+	if l.Encoding = r.Layers; r.Events > 0 {
+		l.Format = r.Shape.Format.String()
+	}
+	err := r.NotAnAuditLog()
+	if len(results) > 1 && r.Events == 0 && r.Err == nil {
+		err = errors.New("no Kubernetes audit event found in the archive")
+	}
+	if err != nil {
+		if l.Error = err.Error(); l.Counts.Unreadable == 0 {
+			l.addProblem(checkProblem{Bytes: r.Bytes, Reason: ingest.NotAnEvent}, true)
+		}
+	}
+}
+
+func (l *checkedLog) addResult(r *Result) {
+	if cause, remedy := r.unread(); cause != "" && (r.Events > 0 || r.InDirectory) {
+		l.warnings = append(l.warnings, fmt.Sprintf("%q %s. %s", r.Path, cause, remedy))
+	}
 	l.count(func(c *checkCounts) {
 		if c.Bytes, c.Lines = c.Bytes+r.Bytes, c.Lines+r.Lines; r.NoLineBreak {
 			c.NoLineBreak++
 		}
 	})
-	if r.Events > 0 {
-		l.Format = r.Shape.Format.String()
-	}
 	if r.Err != nil {
 		p := checkProblem{Line: r.Lines, Offset: r.Bytes, Reason: "read_error", Detail: r.Err.Error()}
 		if r.Bytes > 0 && !r.NoLineBreak {
@@ -123,11 +147,6 @@ func (l *checkedLog) finish(r *Result) {
 			p.Reason = "damaged_" + corrupt.Compression
 		}
 		l.addProblem(p, true)
-	}
-	if err := r.NotAnAuditLog(); err != nil {
-		if l.Error = err.Error(); l.Counts.Unreadable == 0 {
-			l.addProblem(checkProblem{Bytes: r.Bytes, Reason: ingest.NotAnEvent}, true)
-		}
 	}
 }
 
@@ -149,6 +168,9 @@ func (l *checkedLog) String() string {
 		line("%s. %s", l.Error, Hint)
 	} else if more := l.Counts.Unreadable - int64(len(l.Problems)); more > 0 {
 		line("%d more lines are not audit events; --all lists them", more)
+	}
+	for _, warning := range l.warnings {
+		line("warning: %s", warning)
 	}
 	if n := l.Counts.MissingDecision; n > 0 {
 		line("warning: the decision (%s) is missing from %d successful requests; a log shipper may be renaming keys", event.DecisionAnnotation, n)

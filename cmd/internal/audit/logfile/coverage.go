@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 
@@ -14,11 +15,19 @@ import (
 // A log may be silent for a while. Between these bounds, it is allowed ten times its mean interval between events.
 const shortestHole, longestSilence = time.Minute, time.Hour
 
+// idleSilence is how long a kube-apiserver without clients can log nothing under a policy that records Secrets but not
+// leases: it renews its own watches every five to ten minutes.
+const idleSilence = 11 * time.Minute
+
+// rotatedName matches the names that kube-apiserver and logrotate give a file when they start the next.
+var rotatedName = regexp.MustCompile(`-\d{4}-\d\d-\d\dT[\d.-]+\.|\.log[.-]\d`)
+
 // A period is a stretch of time for which files have events.
 type period struct {
 	first, last         time.Time
 	firstPath, lastPath string
 	silence             time.Duration // that does not mean that events are missing
+	mayBeIdle           bool          // the last file may still be its server's current one
 }
 
 func periodOf(r *Result) period {
@@ -26,7 +35,8 @@ func periodOf(r *Result) period {
 	if r.Events > 1 {
 		mean = r.Last.Sub(r.First) / time.Duration(r.Events-1)
 	}
-	return period{r.First, r.Last, r.Path, r.Path, min(max(10*min(mean, longestSilence), shortestHole), longestSilence)}
+	mayBeIdle := !r.logsLeases && !rotatedName.MatchString(filepath.Base(r.Path))
+	return period{r.First, r.Last, r.Path, r.Path, min(max(10*min(mean, longestSilence), shortestHole), longestSilence), mayBeIdle}
 }
 
 // extend adds a period that starts no earlier than those before it.
@@ -39,7 +49,7 @@ func extend(periods []period, next period) []period {
 		return append(periods, next)
 	}
 	if next.last.After(p.last) {
-		p.last, p.lastPath, p.silence = next.last, next.lastPath, next.silence
+		p.last, p.lastPath, p.silence, p.mayBeIdle = next.last, next.lastPath, next.silence, next.mayBeIdle
 	}
 	return periods
 }
@@ -51,8 +61,10 @@ func Coverage(results []Result, from, until, now time.Time) coverage.Coverage {
 	var files []*Result
 	for i := range results {
 		r := &results[i]
-		if r.Err != nil || r.Relevant > 0 || !r.InDirectory && r.NotAnAuditLog() != nil {
+		if r.isDamaged() {
 			c.Exclude(coverage.Span{Cause: coverage.Unreadable, Detail: fmt.Sprintf("%q cannot be read in full", r.Path)})
+		} else if cause, remedy := r.unread(); cause != "" {
+			c.Exclude(coverage.Span{Cause: coverage.Unreadable, Detail: fmt.Sprintf("%q %s", r.Path, cause), Remedy: remedy})
 		}
 		if r.Events > 0 && !r.First.IsZero() {
 			files = append(files, r)
@@ -89,13 +101,17 @@ func Coverage(results []Result, from, until, now time.Time) coverage.Coverage {
 	return c
 }
 
+func (r *Result) isDamaged() bool {
+	return r.Err != nil || r.Relevant > 0 || !r.InDirectory && r.NotAnAuditLog() != nil
+}
+
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // serverLogs groups files, which are sorted by their start, into the logs of single kube-apiservers: the files of one server
 // follow each other, so files that overlap are of different servers. An export of a cloud or log store mixes all servers.
 func serverLogs(files []*Result) (logs [][]period) {
 	for _, r := range files {
-		if slices.Contains([]envelope.Format{envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure}, r.Shape.Format) {
+		if slices.Contains([]envelope.Format{envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure, Table}, r.Shape.Format) {
 			continue
 		}
 		best, bestEnd, bestNear := -1, time.Time{}, false
@@ -130,12 +146,16 @@ func excludeShorter(c *coverage.Coverage, log, all []period) {
 			after = log[i]
 			detail = fmt.Sprintf("%q starts at %s, after the logs of other kube-apiservers", after.firstPath, stamp(after.first))
 		}
+		silence := max(before.silence, after.silence)
+		if i == len(log) && before.mayBeIdle {
+			silence = max(silence, idleSilence)
+		}
 		for _, p := range all {
 			from, until := slices.MaxFunc([]time.Time{before.last, p.first}, time.Time.Compare), p.last
 			if i < len(log) && after.first.Before(until) {
 				until = after.first
 			}
-			if until.Sub(from) > max(before.silence, after.silence) {
+			if until.Sub(from) > silence {
 				c.Exclude(coverage.Span{Cause: coverage.ShorterLog, From: from, Until: until, Detail: detail, Remedy: "Add that server's other files."})
 			}
 		}

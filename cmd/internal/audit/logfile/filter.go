@@ -30,6 +30,7 @@ type filter struct {
 	words, also   *jsonscan.Set
 	match         func(*event.Event) bool
 	texts         []string // of words
+	bareAlso      [][]byte // the words of also, without quotes
 	alsoAfterVerb bool
 }
 
@@ -40,7 +41,16 @@ func newFilter(s *Selection) *filter {
 	if s == nil {
 		return &filter{match: func(*event.Event) bool { return true }}
 	}
-	return &filter{newSet(s.Words), newSet(s.Also), s.Match, s.Words, s.AlsoAfterVerb}
+	var bareAlso [][]byte
+	for _, word := range s.Also {
+		bareAlso = append(bareAlso, bytes.Trim([]byte(word), `"\`))
+	}
+	return &filter{newSet(s.Words), newSet(s.Also), s.Match, s.Words, bareAlso, s.AlsoAfterVerb}
+}
+
+// hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
+func (f *filter) hasBareWord(text []byte) bool {
+	return slices.ContainsFunc(f.bareAlso, func(word []byte) bool { return bytes.Contains(text, word) })
 }
 
 func newSet(texts []string) *jsonscan.Set {
@@ -89,7 +99,11 @@ func wrapsIntact(format envelope.Format, record []byte) bool {
 		return bytes.Contains(record, []byte(`"k8s.io"`))
 	}
 	_, rest, found := bytes.Cut(record, []byte(quotedStart))
-	return found && reachesUser(rest, `\"user\":`)
+	if found || format != Structure && format != Text {
+		return found && reachesUser(rest, `\"user\":`)
+	}
+	_, rest, found = bytes.Cut(record, []byte(envelope.EventStart))
+	return found && reachesUser(rest, `"user":`)
 }
 
 // isHarmless reports whether a truncated event shows that it is not selected.

@@ -2,10 +2,15 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/textfile"
@@ -16,22 +21,27 @@ import (
 const (
 	// Structure is JSON of any layout that holds events.
 	Structure envelope.Format = "structure"
-	// Text is lines with an event between color codes, Loki's labels or further columns.
+	// Text is lines with an event between a prefix and a suffix.
 	Text envelope.Format = "text"
+	// Table is CSV, TSV or a Markdown table.
+	Table envelope.Format = "table"
 )
 
 var (
-	eksStream  = regexp.MustCompile(`logStream(Name)?\\*":\s*\\*"(kube-|authenticator|cloud-controller)`)
-	colorCode  = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
-	lokiLabels = regexp.MustCompile(`^[-+:.\dTZ]+ \{(\w+="([^"\\]|\\.)*"(, )?)*\} +`)
+	eksStream = regexp.MustCompile(`logStream(Name)?\\*":\s*\\*"(kube-|authenticator|cloud-controller)`)
+	// auditTrace matches what the audit logs of any product and layout have.
+	auditTrace = regexp.MustCompile(`(?i)audit[_ ]?id|proto_?payload|object_?ref[._"]|stage_?timestamp|io\.k8s\.core\.v1\.\w+\.(get|list)| AUDIT: id=`)
+	// unrelatedBinary matches images, programs and the metadata that macOS adds to directories and archives.
+	unrelatedBinary = regexp.MustCompile(`^(?s:.PNG|.ELF|.{6}JFIF|\x00\x05\x16\x07|\x00\x00\x00\x01Bud1)`)
 )
 
 // detect sets the shape and returns the input's whole text.
-func (r *Result) detect(source io.Reader) (io.Reader, error) {
+func (r *Result) detect(source *replay) (io.Reader, error) {
 	text, err := textfile.NewReader(source)
 	if err != nil {
 		return nil, err
 	}
+	source.stop()
 	head, err := io.ReadAll(io.LimitReader(text, headSize))
 	r.Layers, r.Err = text.Layers, err
 	shape, recognized := envelope.Detect(head)
@@ -43,47 +53,141 @@ func (r *Result) detect(source io.Reader) (io.Reader, error) {
 	case len(bytes.TrimSpace(head)) > 0:
 		r.looksLike = envelope.Describe(head)
 	}
-	if r.Shape = refine(shape, recognized, head); r.Shape.Documents && r.Shape.Format != Structure {
+	if r.table = detectTable(head); r.table != nil {
+		r.Shape, r.looksLike = envelope.Shape{Format: Table}, "CSV or another table without audit events"
+	} else if r.Shape = refine(shape, recognized, head); r.Shape.Documents && r.Shape.Format != Structure {
 		r.frame = frameOf(head)
 	}
+	r.looksLike = strings.Replace(r.looksLike, "CSV; export the log as JSON", "CSV without a column for the event or its audit ID", 1)
+	r.sample = bytes.Clone(head[:min(len(head), sampleSize)])
+	r.logsLeases = bytes.Contains(head, []byte("/leases/"))
 	if len(head) < headSize {
 		return bytes.NewReader(head), nil
 	}
 	return io.MultiReader(bytes.NewReader(head), text), nil
 }
 
-// refine chooses an offline format if no known one fits.
+// mayHoldEvents reports whether an input in which no event was found may have some in a form that cannot be read.
+func mayHoldEvents(sample []byte) bool {
+	if bytes.IndexByte(sample, 0) >= 0 {
+		return !unrelatedBinary.Match(sample)
+	}
+	if ownMessage.Match(sample) {
+		return bytes.Contains(sample, []byte(envelope.EventStart))
+	}
+	return auditTrace.Match(sample) || secretPath.Match(sample) || hasEncodedData(sample)
+}
+
+// refine keeps a known format if it reads the first event as the record reader does, because it is faster, joins split
+// lines and continues after a crash. Otherwise it chooses an offline format.
 func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
 	head = bytes.TrimSpace(head)
 	first, _, _ := bytes.Cut(head, []byte{'\n'})
-	plainLines, multiline := shape.Format == envelope.Plain && !shape.Documents, !isOneValue(first)
-	if len(head) > 0 && (head[0] == '{' || head[0] == '[') && !envelope.StartsEvent(head) &&
-		(!recognized || plainLines && multiline || shape.Format == envelope.CloudWatch && !eksStream.Match(head)) {
-		found := false
-		err := (&Walker{Found: func([]byte, string, string) { found = true }}).Bytes(head)
-		documents := multiline && !errors.Is(err, envelope.ErrSyntax)
-		if !recognized && (documents || !multiline || head[0] == '{') || found && (documents || !plainLines) {
+	documents := hasDocuments(head)
+	isJSON := documents || startsContainer(head) && isOneValue(first)
+	isTorn := envelope.StartsEvent(head) && !isOneValue(first) && !shape.Documents
+	plainLines := shape.Format == envelope.Plain && !shape.Documents
+	switch {
+	case isJSON && !isTorn:
+		if found := firstReading(head); !recognized || found != nil && !readsAlike(shape, head, found) {
 			return envelope.Shape{Format: Structure, Documents: documents}
 		}
-	}
-	for line := range bytes.Lines(head[:min(len(head), 64<<10)]) {
-		if bare := undecorated(line); plainLines && len(bare) < len(bytes.TrimSpace(line)) && bytes.Contains(bare, []byte(envelope.EventStart)) {
-			return envelope.Shape{Format: Text}
-		}
+		shape.Documents = shape.Documents || documents && isOneValue(first)
+	case (plainLines || hasSuffix(first)) && hasDecoratedEvent(head[:min(len(head), sampleSize)]):
+		return envelope.Shape{Format: Text}
+	case !recognized && isObject(head) && !isTorn:
+		return envelope.Shape{Format: Structure}
 	}
 	return shape
 }
 
-// undecorated returns a line of the format Text as a plain one.
-func undecorated(line []byte) []byte {
-	if line = bytes.TrimSpace(line); bytes.IndexByte(line, '\x1b') >= 0 {
-		line = colorCode.ReplaceAll(line, nil)
+// hasSuffix reports whether a line has text after its JSON.
+func hasSuffix(line []byte) bool {
+	length, _ := jsonscan.Skip(line)
+	return startsContainer(line) && length > 0 && !startsContainer(bytes.TrimSpace(line[length:]))
+}
+
+func startsContainer(text []byte) bool { return len(text) > 0 && (text[0] == '{' || text[0] == '[') }
+
+// firstReading returns the reading of the first record that has one, or that is refused.
+func firstReading(head []byte) (first *reading) {
+	var reader *recordReader
+	found := func(r *reading) { first, reader.stopped = cmp.Or(first, r), true }
+	reader = newRecordReader(found, func(err error) { found(&reading{form: incomplete, err: err}) })
+	_ = reader.documents(&window{rest: head}) // the scan reports errors
+	return first
+}
+
+// hasDocuments reports whether head is a sequence of objects and arrays that do not each have one whole line.
+func hasDocuments(head []byte) bool {
+	sample := head[:min(len(head), sampleSize)]
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(sample), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	spansLines := false
+	for {
+		start := int(decoder.InputOffset())
+		rest := bytes.TrimSpace(head[start:])
+		if start == len(sample) || len(rest) == 0 {
+			return spansLines
+		}
+		line, _, isFollowed := bytes.Cut(rest, []byte{'\n'})
+		err := decoder.SkipValue()
+		isCut := errors.Is(err, io.ErrUnexpectedEOF) || err == io.EOF
+		if !startsContainer(rest) || err != nil && !isCut {
+			return false
+		}
+		if spansLines = spansLines || !isOneValue(line) && (isFollowed || start == 0); isCut {
+			return spansLines
+		}
 	}
-	line = line[len(lokiLabels.Find(line[:min(len(line), 2<<10)])):]
-	if end := bytes.LastIndexByte(line, '}') + 1; end > 0 && end < len(line) && line[end] == '\t' && bytes.IndexByte(line[end:], '"') < 0 {
-		line = line[:end]
+}
+
+// readsAlike reports whether the first event of a known format is the given one.
+func readsAlike(shape envelope.Shape, head []byte, found *reading) bool {
+	var first []byte
+	unwrapper := envelope.Unwrapper{Format: shape.Format, Event: func(text []byte) {
+		if first == nil {
+			first = bytes.Clone(text)
+		}
+	}}
+	hasCells := false
+	_ = envelope.NewSplitter(bytes.NewReader(head)).Each(func(r envelope.Record) error {
+		hasCells = !isObject(r.Text)
+		if _ = unwrapper.Record(r.Text); first != nil || hasCells { // the scan reports errors
+			return io.EOF
+		}
+		return nil
+	})
+	// These formats know which records are of other logs.
+	selectsRecords := slices.Contains([]envelope.Format{envelope.AKS, envelope.Journald, envelope.Docker}, shape.Format) ||
+		shape.Format == envelope.CloudWatch && eksStream.Match(head)
+	switch {
+	case selectsRecords && found.form != rebuilt:
+		return true
+	case found.form == damaged:
+		return first != nil || shape.Format != envelope.CloudWatch
+	case found.form == incomplete:
+		return envelope.StartsEvent(head) || shape.Format == envelope.GKE && first != nil
 	}
-	return line
+	return !hasCells && bytes.Equal(first, found.text)
+}
+
+// hasDecoratedEvent reports whether the first line with an event is more than a simple prefix and the original event.
+func hasDecoratedEvent(head []byte) bool {
+	for line := range bytes.Lines(head) {
+		if bytes.HasPrefix(line, []byte(insightsField)) || bytes.Contains(line[:envelope.PrefixLength(line)], []byte(finalStage)) {
+			return true
+		}
+		if isIndentedString(line) {
+			continue
+		}
+		var found *reading
+		line = bytes.TrimSpace(line)
+		newRecordReader(func(r *reading) { found = r }, func(error) { found = &reading{form: incomplete} }).line(undecorated(line))
+		if found != nil && found.form != damaged {
+			return !bytes.Equal(found.text, line[envelope.PrefixLength(line):]) || bytes.IndexByte(line, '\x1b') >= 0
+		}
+	}
+	return false
 }
 
 func isOneValue(text []byte) bool {
@@ -111,8 +215,12 @@ func frameOf(head []byte) frame {
 	}
 }
 
+func (r *Result) isReadByRecord() bool {
+	return r.Shape.Format == Structure || r.Shape.Format == Text || r.Shape.Format == Table
+}
+
 func (r *Result) divisible() bool {
-	return len(r.Layers) == 0 && (!r.Shape.Documents || r.frame.next != nil)
+	return len(r.Layers) == 0 && r.table == nil && (!r.Shape.Documents || r.frame.next != nil)
 }
 
 // separates reports whether a section can start between a line, with its line break, and the text that follows.

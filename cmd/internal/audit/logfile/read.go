@@ -19,7 +19,7 @@ import (
 )
 
 // Hint follows the error for input without audit events.
-const Hint = "Use the file that kube-apiserver's --audit-log-path names, or a JSON export of it."
+const Hint = "Use the file that kube-apiserver's --audit-log-path names, or a JSON or CSV export of it."
 
 // A Summary is what the logs held.
 type Summary struct {
@@ -31,7 +31,9 @@ type Summary struct {
 	// Incomplete must be returned after the answer: a part of the input that matters was unreadable.
 	Incomplete error
 
-	files int64
+	files     int64
+	isDamaged bool // an input could not be read in full
+	isPartial bool // an input lacks records, or has some in an unknown form
 }
 
 // BindCluster adds --cluster, unless the command has it for VictoriaLogs.
@@ -126,7 +128,7 @@ func (s *Summary) selectClusters(results []Result, q *Source) error {
 func (s *Summary) noteSecretPolicy(wantsReads bool) {
 	span := coverage.Span{Cause: coverage.ReadsNotLogged, Detail: "the log has no reads of any Secret by get or list", Remedy: "The audit policy may omit them."}
 	switch {
-	case s.Relevant > 0 || s.SecretEvents && (s.SecretReads || !wantsReads): // they may be in the unreadable lines
+	case s.isDamaged, s.isPartial, s.SecretEvents && (s.SecretReads || !wantsReads): // they may be in what was not read
 		return
 	case !s.SecretEvents:
 		span.Detail = "the log has no events for any Secret"
@@ -138,11 +140,13 @@ func (s *Summary) noteSecretPolicy(wantsReads bool) {
 
 // add adds one file, and returns why it may hide requests.
 func (s *Summary) add(r *Result, warn func(string, ...any)) error {
+	cause, _ := r.unread()
+	s.isDamaged, s.isPartial = s.isDamaged || r.isDamaged(), s.isPartial || cause != ""
 	if err := r.NotAnAuditLog(); err != nil && r.InDirectory && r.Relevant == 0 {
 		warn("Skipped %s: %s.", printable.Name(r.Path), err)
 		return nil
-	} else if err != nil && r.Relevant > 0 && r.Shape.Format == Structure {
-		return fmt.Errorf("%w (%s). %s", err, r.Cause, Hint)
+	} else if err != nil && r.Relevant > 0 && r.isReadByRecord() {
+		return fmt.Errorf("no Kubernetes audit event was read: %s. %s", r.Cause, Hint)
 	} else if err != nil {
 		return fmt.Errorf("%w. %s", err, Hint)
 	}
@@ -153,7 +157,7 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 		if r.Format() != envelope.Plain.String() {
 			warn("Detected format: %s", r.Format())
 		}
-		if r.Shape.Format == envelope.GKE {
+		if r.Shape.Format == envelope.GKE || r.hasEntries {
 			warn("GKE entries do not show impersonation, dry runs or selectors, and include reads only if Data Access logs are enabled.")
 		}
 	}
@@ -167,7 +171,7 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 func (s *Summary) text(zone *time.Location) string {
 	const layout = "2006-01-02 15:04"
 	verb, period := "Covered", "an unknown period"
-	if slices.ContainsFunc(s.Coverage.Missing, func(span coverage.Span) bool { return !span.From.IsZero() && !span.Until.IsZero() }) {
+	if s.isPartial || slices.ContainsFunc(s.Coverage.Missing, func(span coverage.Span) bool { return !span.From.IsZero() && !span.Until.IsZero() }) {
 		verb = "Searched"
 	}
 	if !s.First.IsZero() {

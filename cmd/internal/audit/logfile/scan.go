@@ -33,6 +33,7 @@ import (
 
 const (
 	headSize           = 1 << 20 // in which a file's shape is detected
+	sampleSize         = 64 << 10
 	defaultSectionSize = 4 << 20
 	maxWorkers         = 12 // each maps a section into memory
 )
@@ -97,13 +98,35 @@ type Result struct {
 	frame     frame
 	places    []string // where the events of a Structure were found
 	clusters  map[string]bool
+	table     *dialect
+	paging    paging
+	sample    []byte // the start of the text, until that has been read
+
+	hasEntries bool // of Cloud Logging
+	hasTraces  bool // of audit events, at a start in which none was found
+	hasUnread  bool // records without an event that may hide one
+	logsLeases bool
+}
+
+// unread says why the input may lack events although nothing in it is damaged, and what to do. Otherwise it returns "".
+func (r *Result) unread() (cause, remedy string) {
+	if shortfall := r.paging.shortfall(r.Events); shortfall != "" {
+		return shortfall, "Export the whole result, or join its pages in one file."
+	}
+	if r.hasUnread || r.hasTraces && r.Events == 0 {
+		return "may hold audit events in a form that was not read", "Export them as JSON or CSV, or leave the file out."
+	}
+	return "", ""
 }
 
 // Format names the input's shape, compression and encoding.
 func (r *Result) Format() string {
 	shape := r.Shape.String()
-	if r.Shape.Format == Structure {
-		shape = "events found by structure at " + printable.Escape(strings.Join(slices.Sorted(slices.Values(r.places)), " and "))
+	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.places)), " and ")); r.Shape.Format {
+	case Structure:
+		shape = "events found by structure at " + places
+	case Table:
+		shape = "table with events at " + places
 	}
 	return strings.Join(append([]string{shape}, r.Layers...), ", ")
 }
@@ -125,33 +148,44 @@ type scan struct {
 	secretReads atomic.Bool // of any section
 	total       int64       // 0 if an input has no known size
 	filter      *filter
+	results     []*Result
 	report      func(format string, a ...any)
 }
 
-// Scan reads the inputs and returns a result for each. It fails only if ctx ends.
+// Scan reads the inputs and returns a result for each, followed by those of its files if it is an archive. It fails only if ctx ends.
 func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 	s := &scan{Options: o, ctx: ctx, total: totalSize(inputs), filter: newFilter(o.Selection)}
 	var stop func()
 	s.report, stop = printable.Progress(cmp.Or(o.Progress, io.Discard))
 	defer stop()
 	s.workers.SetLimit(min(runtime.GOMAXPROCS(0), maxWorkers))
-	results, done := make([]Result, len(inputs)), make(chan struct{})
+	done := make(chan struct{})
 	go func() { // a read from a terminal or pipe cannot be interrupted
 		defer close(done)
 		for i := 0; i < len(inputs) && ctx.Err() == nil; i++ {
-			results[i].Input, results[i].clusters = inputs[i], map[string]bool{}
-			if err := s.start(&results[i]); err != nil {
-				results[i].Err = err
+			r := s.newResult(inputs[i])
+			if err := s.start(r); err != nil {
+				r.Err = err
 			}
 		}
 		_ = s.workers.Wait() // errors are in the results
 	}()
 	select {
 	case <-done:
+		results := make([]Result, len(s.results))
+		for i, r := range s.results {
+			results[i] = *r
+		}
 		return results, ctx.Err()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+func (s *scan) newResult(input Input) *Result {
+	r := &Result{Input: input, clusters: map[string]bool{}}
+	s.results = append(s.results, r)
+	return r
 }
 
 func totalSize(inputs []Input) (total int64) {
@@ -176,8 +210,8 @@ func (s *scan) start(r *Result) (err error) {
 		source = file
 	}
 	metered := &meter{source: source, scan: s}
-	text, err := r.detect(metered)
-	if err != nil {
+	text, err := s.open(r, metered, file, 0)
+	if text == nil {
 		_ = file.Close()
 		return err
 	}
@@ -205,11 +239,10 @@ func (s *scan) start(r *Result) (err error) {
 			default:
 				err = part.readRange(file, start, starts[i+1], false)
 			}
-			part.finish()
+			part.finish(i == len(starts)-1)
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			r.Add(part.Counts)
-			r.Err, r.NoLineBreak = cmp.Or(r.Err, err), r.NoLineBreak || part.noLineBreak
+			r.Err = cmp.Or(r.Err, err)
 			if running--; running == 0 {
 				_ = file.Close()
 			}

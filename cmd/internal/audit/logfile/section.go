@@ -28,23 +28,26 @@ type section struct {
 	result      *Result // its shape is constant; the rest needs scan.mu
 	first       bool    // of its file
 	extractor   ingest.Extractor
-	walker      Walker
+	records     *recordReader
 	noLineBreak bool
 
 	text     []byte // of the event that is being decoded
 	cluster  string // of the record that is being read
 	clusters bool   // a record has named one
-	place    string // where the walker last found an event
+	place    string // where the record reader last found an event
+
+	hasOriginals, hasEntries bool // among the readings
 }
 
 func newSection(s *scan, r *Result, first bool) *section {
 	c := &section{scan: s, filter: s.filter, result: r, first: first}
-	c.walker.Found = c.found
+	c.records = newRecordReader(c.found, c.refused)
+	needsAttention := func(e *event.Event) bool { return lostField(e) != "" || c.match(e) }
 	c.extractor = ingest.Extractor{
-		Format: r.Shape.Format, Selection: ingest.NewSelection(c.match, c.skip, c.isHarmless), Event: c.event, Problem: c.problem,
+		Format: r.Shape.Format, Selection: ingest.NewSelection(needsAttention, c.skip, c.isHarmless), Event: c.event, Problem: c.problem,
 		Unwrapped: func(text []byte) { c.note(envelope.EventTime(text)) },
 	}
-	if r.Shape.Format == Structure || r.Shape.Format == Text {
+	if r.isReadByRecord() {
 		c.extractor.Format = envelope.Plain
 	}
 	return c
@@ -52,10 +55,12 @@ func newSection(s *scan, r *Result, first bool) *section {
 
 func (c *section) read(source io.Reader) error {
 	switch shape := c.result.Shape; {
+	case shape.Format == Table:
+		return c.readTable(source)
 	case !shape.Documents:
 		return c.readLines(source)
 	case shape.Format == Structure:
-		return c.walkDocuments(source)
+		return c.readStructure(source)
 	}
 	return c.readDocuments(source)
 }
@@ -129,16 +134,28 @@ func (c *section) timed(start, end int64) bool {
 	return start == 0 || c.first && start <= headSize || start/ingest.DefaultChunk != (end+1)/ingest.DefaultChunk
 }
 
-func (c *section) finish() {
+// finish adds the section to its result.
+func (c *section) finish(isLast bool) {
 	c.extractor.Finish()
 	c.Lines, c.Events = c.Lines+c.extractor.Lines, c.extractor.Events
-	if c.walker.Flattened > c.Events {
-		c.problem(ingest.Problem{Reason: ingest.Incomplete, Detail: "events were flattened into fields; export the original lines", Relevant: true})
+	c.scan.mu.Lock()
+	defer c.scan.mu.Unlock()
+	r := c.result
+	r.Add(c.Counts)
+	r.paging.add(c.records.paging, isLast)
+	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
+	r.hasEntries = r.hasEntries || c.hasEntries
+	r.hasUnread = r.hasUnread || c.records.hasUnread
+	if c.first {
+		r.hasTraces, r.sample = c.Events == 0 && mayHoldEvents(r.sample), nil
 	}
 }
 
 func (c *section) readLines(source io.Reader) (err error) {
 	scanner := ingest.NewScanner(source, 0)
+	if c.result.Shape.Format == Structure {
+		scanner.MaxLine = envelope.MaxRecord
+	}
 	scanner.Oversized = func(offset, length int64, _ bool) {
 		c.extractor.Lines++
 		c.problem(ingest.Problem{Offset: offset, Lost: int(length - 1), Reason: ingest.Oversized, Detail: envelope.ErrTooLarge.Error(), Relevant: true})
@@ -180,7 +197,11 @@ func (c *section) block(block []byte, offset int64) {
 }
 
 func (c *section) isIntactLine(line []byte) bool {
-	if c.result.Shape.Format != envelope.Plain {
+	switch c.result.Shape.Format {
+	case envelope.Plain:
+	case Text:
+		return wrapsIntact(Text, line)
+	default:
 		return c.isIntactRecord(line) && isOneValue(line)
 	}
 	return isIntact(line) || c.result.Shape.Prefixed && isIntact(line[envelope.PrefixLength(line):])
@@ -199,7 +220,8 @@ func (c *section) isIntactRecord(record []byte) bool {
 
 // narrowedOut applies Selection.Also, once the events of other Secrets have shown what the audit policy records.
 func (c *section) narrowedOut(text []byte) bool {
-	return c.also != nil && c.scan.secretReads.Load() && !c.also.Contains(text) &&
+	hasQuotedVerbs := !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
+	return c.also != nil && c.scan.secretReads.Load() && !c.also.Contains(text) && (hasQuotedVerbs || !c.hasBareWord(text)) &&
 		(!c.alsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp")))
 }
 
@@ -212,14 +234,18 @@ func (c *section) pass(record []byte) {
 
 func (c *section) line(line []byte, offset int64, timed bool) {
 	format := c.result.Shape.Format
-	if format == Structure && len(line) <= envelope.MaxRecord && isOneValue(line) {
-		if c.extractor.Lines++; c.walker.Bytes(line) != nil {
-			c.problem(ingest.Problem{Text: line, Offset: offset, Lost: len(line), Reason: ingest.Malformed, Mismatch: true})
-		}
+	if format == Structure && startsContainer(bytes.TrimSpace(line)) && isOneValue(line) {
+		c.extractor.Lines++
+		c.records.record(bytes.TrimSpace(line), origin{})
 		return
 	}
-	if format == Text {
+	if format == Text && !isIndentedString(line) {
 		line = undecorated(line)
+		isOtherField := bytes.HasPrefix(line, []byte(insightsField)) && !bytes.HasPrefix(line, []byte(insightsField+"@message\t"))
+		if c.extractor.Lines++; isOtherField || c.records.line(line) {
+			return
+		}
+		c.extractor.Lines--
 	}
 	if c.cluster = ""; timed || c.clusters {
 		c.enter(clusterOf(line))
@@ -232,25 +258,34 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 	}
 }
 
-// found takes what the walker found. Only a line with a prefix goes to the line reader, which would look for events in the
-// rest of a truncated one.
-func (c *section) found(text []byte, place, cluster string) {
+// found takes a reading of the record reader.
+func (c *section) found(r *reading) {
 	const mostPlaces = 3
-	c.enter(cluster)
+	c.enter(r.cluster)
+	c.hasEntries, c.hasOriginals = c.hasEntries || r.isEntry, c.hasOriginals || r.form == original
 	before := c.extractor.Events
-	if envelope.PrefixLength(text) > 0 && bytes.IndexByte(text, '\n') < 0 {
+	switch {
+	case r.form != damaged:
+		c.extractor.Record(envelope.Record{Text: r.text})
+	case envelope.StartsEvent(r.text) && r.place == "": // a line of a log, in which the next event can follow a crash
 		c.extractor.Lines--
-		c.extractor.Block(text, 0)
-	} else {
-		c.extractor.Record(envelope.Record{Text: text})
+		c.extractor.Block(r.text, 0)
+	case c.isHarmless(r.text[envelope.PrefixLength(r.text):]):
+		c.extractor.Events++
+	default:
+		c.problem(ingest.Problem{Text: r.text, Lost: len(r.text), Reason: ingest.Malformed, Detail: "the event is truncated, or inside other text", Relevant: true})
 	}
-	if c.extractor.Events > before && place != c.place {
+	if place := r.path(); c.extractor.Events > before && place != c.place {
 		c.scan.mu.Lock()
 		defer c.scan.mu.Unlock()
 		if c.place = place; len(c.result.places) < mostPlaces && !slices.Contains(c.result.places, place) {
 			c.result.places = append(c.result.places, place)
 		}
 	}
+}
+
+func (c *section) refused(err error) {
+	c.problem(ingest.Problem{Reason: ingest.Incomplete, Detail: err.Error(), Relevant: true})
 }
 
 // A lineCounter counts the bytes and lines of a section as they are written to it.
@@ -261,10 +296,10 @@ func (c lineCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (c *section) walkDocuments(source io.Reader) error {
+func (c *section) readStructure(source io.Reader) error {
 	source = io.TeeReader(source, lineCounter{c})
-	err := c.walker.Stream(source)
-	if slices.Contains([]error{envelope.ErrSyntax, envelope.ErrTruncated, envelope.ErrTooLarge, ErrTooDeep}, err) {
+	err := c.records.stream(source)
+	if slices.Contains([]error{envelope.ErrSyntax, envelope.ErrTruncated, envelope.ErrTooLarge, errTooDeep}, err) {
 		c.problem(ingest.Problem{Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the input was not read", Relevant: true})
 		_, err = io.Copy(io.Discard, source)
 	}
@@ -274,10 +309,12 @@ func (c *section) walkDocuments(source io.Reader) error {
 
 // readDocuments cannot continue after a syntax error, where nothing tells an event from a request body.
 func (c *section) readDocuments(source io.Reader) error {
-	splitter := envelope.NewSplitter(source)
+	outside := &outsideRecords{paging: &c.records.paging}
+	splitter := envelope.NewSplitter(io.TeeReader(source, outside))
 	var passed []byte // the last record, if it was not decoded: its time may end the log
 	var timed int64   // offset of the last record that was
 	err := splitter.Each(func(r envelope.Record) error {
+		outside.skip(r)
 		sampled := c.extractor.Events > 0 && (!c.first || r.Offset > headSize) && r.Offset < timed+ingest.DefaultChunk
 		if passed = passed[:0]; sampled && (!c.mentions(r.Text) || c.narrowedOut(r.Text)) && c.isIntactRecord(r.Text) {
 			passed = append(passed, r.Text...)
@@ -291,6 +328,7 @@ func (c *section) readDocuments(source io.Reader) error {
 		c.extractor.Record(r)
 		return nil
 	})
+	outside.close()
 	if len(passed) > 0 {
 		c.extractor.Events--
 		c.extractor.Record(envelope.Record{Text: passed})
@@ -339,6 +377,10 @@ func (c *section) event(e event.Event) {
 	if !c.wanted() {
 		return
 	}
+	if name := lostField(&e); name != "" {
+		c.refused(errors.New("an event has no " + name))
+		return
+	}
 	c.cover(e.StageTimestamp)
 	if o := e.ObjectRef; o != nil && o.Resource == "secrets" && o.APIGroup == "" {
 		if c.SecretEvents = true; !c.SecretReads && (e.Verb == "get" || e.Verb == "list") { // some logs have only watches
@@ -346,7 +388,7 @@ func (c *section) event(e event.Event) {
 			c.scan.secretReads.Store(true)
 		}
 	}
-	if strings.HasPrefix(e.Verb, "delete") && bytes.Contains(jsonscan.Get(jsonscan.Get(c.text, "requestObject"), "dryRun"), []byte(`"All"`)) {
+	if strings.HasPrefix(e.Verb, "delete") && hasDryRunOption(jsonscan.Get(c.text, "requestObject")) {
 		annotations := map[string]string{event.DryRunAnnotation: "true"}
 		maps.Copy(annotations, e.Annotations)
 		e.Annotations = annotations
@@ -357,11 +399,13 @@ func (c *section) event(e event.Event) {
 }
 
 func (c *section) problem(p ingest.Problem) {
-	if c.Unreadable++; c.mayHide(p) {
+	isRelevant := c.mayHide(p)
+	if c.Unreadable++; isRelevant {
 		c.Relevant++
 		c.Cause = cmp.Or(c.Cause, p.Detail, p.Reason)
 	}
-	if c.scan.Problem == nil {
+	mayBeOtherFile := c.result.InDirectory && c.extractor.Events == 0 && !isRelevant
+	if c.scan.Problem == nil || mayBeOtherFile {
 		return
 	}
 	if c.noLineBreak && p.Reason == ingest.Malformed {

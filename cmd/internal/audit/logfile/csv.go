@@ -1,0 +1,261 @@
+package logfile
+
+// CSV, TSV and Markdown tables.
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
+)
+
+var (
+	errSwallowedRows = errors.New("two readings are possible: a quoted cell spans lines that look like rows")
+	columnName       = regexp.MustCompile(`^([\pL@_#$][^"]{0,255})?$`)
+)
+
+// A dialect is the layout of a table in text.
+type dialect struct {
+	delimiter rune
+	isQuoted  bool // as RFC 4180 says; otherwise a quote is a character like any other
+	columns   []string
+	start     int  // offset of the first row
+	endsInCR  bool // lines have no line feed
+}
+
+// detectTable finds the header among the first lines, after any title. It returns nil if head is not a table.
+func detectTable(head []byte) (table *dialect) {
+	const mostTitleLines = 20
+	if text := bytes.TrimSpace(head); isObject(text) || startsContainer(text) && hasDocuments(text) {
+		return nil
+	}
+	endsInCR := bytes.IndexByte(head, '\n') < 0
+	if endsInCR {
+		head = withLineFeeds(head)
+	}
+	offset, lines, isNamed := 0, 0, false
+	for line := range bytes.Lines(head) {
+		isData := bytes.Contains(line, []byte(`{"`)) || bytes.HasPrefix(line, []byte(insightsField))
+		if lines++; lines > mostTitleLines || isNamed || isData {
+			break
+		}
+		offset += len(line)
+		for _, delimiter := range ",;\t|" {
+			candidate := &dialect{delimiter: delimiter, isQuoted: !bytes.HasPrefix(line, []byte("|")), start: offset, endsInCR: endsInCR}
+			candidate.columns, _ = candidate.split(line, bufio.NewReader(nil)) // a line with an error has none
+			isWider := table == nil || table.start < offset || len(candidate.columns) > len(table.columns)
+			if isWider && candidate.hasColumnNames() && candidate.fits(head[offset:]) {
+				table, isNamed = candidate, isHeader(candidate.columns)
+			}
+		}
+	}
+	return table
+}
+
+func (d *dialect) hasColumnNames() bool {
+	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, func(name string) bool { return !columnName.MatchString(strings.TrimSpace(name)) })
+}
+
+// fits reports whether the first row that may have an event has the header's width. It also decides the quoting.
+func (d *dialect) fits(rows []byte) bool {
+	rows = rows[:min(len(rows), 64<<10)]
+	if d.delimiter == '\t' && hasBareQuote(rows, d.delimiter) {
+		d.isQuoted = false
+	}
+	isEvent := slices.ContainsFunc(d.columns, func(name string) bool { return classify(name).isAuditField })
+	if isEvent && len(d.columns) > 1 {
+		return true
+	}
+	for len(rows) > 0 {
+		length := d.rowLength(rows)
+		if length == 0 { // the end of the input, or of the sample
+			length = len(rows)
+		}
+		row := rows[:length]
+		if rows = rows[length:]; !mayHoldEvent(row) {
+			continue
+		}
+		cells, err := d.split(row, bufio.NewReader(nil))
+		if err != nil && len(rows) == 0 {
+			return len(d.columns) > 1 && isHeader(d.columns) && !hasBareQuote(row, d.delimiter)
+		}
+		return len(cells) == len(d.columns) && (len(cells) > 1 || d.isQuoted || d.delimiter == '|')
+	}
+	return len(d.columns) > 1 && isHeader(d.columns)
+}
+
+func hasBareQuote(rows []byte, delimiter rune) bool {
+	reader := csv.NewReader(bytes.NewReader(rows))
+	reader.Comma, reader.FieldsPerRecord = delimiter, -1
+	_, err := reader.ReadAll()
+	return errors.Is(err, csv.ErrBareQuote)
+}
+
+// rowLength returns the length of the first row with its line break, or 0 if text ends before that.
+func (d *dialect) rowLength(text []byte) (length int) {
+	for quotes := 0; ; {
+		end := bytes.IndexByte(text[length:], '\n') + 1
+		if end == 0 {
+			return 0
+		}
+		if d.isQuoted {
+			quotes += bytes.Count(text[length:length+end], []byte{'"'})
+		}
+		if length += end; quotes%2 == 0 {
+			return length
+		}
+	}
+}
+
+// split returns the cells of a row. buffer spares each row an allocation.
+func (d *dialect) split(row []byte, buffer *bufio.Reader) ([]string, error) {
+	if !d.isQuoted {
+		return d.splitUnquoted(strings.TrimRight(string(row), "\r\n")), nil
+	}
+	buffer.Reset(bytes.NewReader(row))
+	reader := csv.NewReader(buffer)
+	reader.Comma, reader.TrimLeadingSpace = d.delimiter, d.delimiter != '\t'
+	cells, err := reader.Read()
+	if parse, ok := errors.AsType[*csv.ParseError](err); ok {
+		return nil, parse.Err
+	}
+	// A table without quoting looks the same if two clients each put a quote into a cell.
+	spansRows := func(cell string) bool {
+		return strings.Contains(cell, "\n") && strings.Count(cell, "\t") >= len(cells)-1
+	}
+	if d.delimiter == '\t' && slices.ContainsFunc(cells, spansRows) {
+		return nil, errSwallowedRows
+	}
+	return cells, nil // io.EOF is an empty line
+}
+
+func (d *dialect) splitUnquoted(row string) []string {
+	if d.delimiter != '|' {
+		return strings.Split(row, string(d.delimiter))
+	}
+	const escapedBar = "\x00"
+	row = strings.ReplaceAll(strings.TrimSpace(row), `\|`, escapedBar)
+	cells := strings.Split(strings.TrimSuffix(strings.TrimPrefix(row, "|"), "|"), "|")
+	for i, cell := range cells {
+		cells[i] = strings.ReplaceAll(strings.TrimSpace(cell), escapedBar, "|")
+	}
+	return cells
+}
+
+// isBlankRow is also true for the rules and fences of Markdown.
+func isBlankRow(cells []string) bool {
+	return !slices.ContainsFunc(cells, func(cell string) bool { return strings.Trim(cell, " -:`") != "" })
+}
+
+// lineFeeds converts the line breaks of a spreadsheet's "CSV (Macintosh)".
+type lineFeeds struct{ io.Reader }
+
+func (l lineFeeds) Read(b []byte) (int, error) {
+	n, err := l.Reader.Read(b)
+	copy(b, withLineFeeds(b[:n]))
+	return n, err
+}
+
+func withLineFeeds(text []byte) []byte { return bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'}) }
+
+// A tableReader reads the rows of a table into a section.
+type tableReader struct {
+	*section
+	*dialect
+	buffer *bufio.Reader
+	passed []byte // the last row, if it was not decoded: its time may end the log
+	// holdsLines is true if rows have an original line, which a store may have cut before it shows what it is about.
+	holdsLines bool
+}
+
+// readTable cannot continue after an error of quoting, where nothing tells a row from a line inside a cell.
+func (c *section) readTable(source io.Reader) error {
+	t := tableReader{section: c, dialect: c.result.table, buffer: bufio.NewReader(nil)}
+	if t.endsInCR {
+		source = lineFeeds{source}
+	}
+	if _, err := io.CopyN(lineCounter{c}, source, int64(t.start)); err != nil {
+		return err
+	}
+	in := &window{source: source}
+	for len(in.rest) > 0 || in.fill() {
+		length := t.rowLength(in.rest)
+		if length == 0 && in.fill() {
+			continue
+		}
+		err := envelope.ErrTooLarge
+		if length > 0 || in.source == nil {
+			length, err = t.rows(in.rest, length)
+		}
+		if err != nil {
+			c.problem(ingest.Problem{Offset: c.Bytes, Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the table was not read", Relevant: true})
+			return in.err
+		}
+		in.rest = in.rest[length:]
+	}
+	if len(t.passed) > 0 {
+		c.extractor.Events--
+		return errors.Join(in.err, t.row(t.passed))
+	}
+	return in.err
+}
+
+// rows reads the whole rows of text, of which the first has the given length, and returns their length. It searches text
+// for the words once, and only counts the rows that have none.
+func (t *tableReader) rows(text []byte, length int) (end int, err error) {
+	if length == 0 { // the last row has no line break
+		t.extractor.Lines, t.Bytes, t.passed = t.extractor.Lines+1, t.Bytes+int64(len(text)), nil
+		return len(text), t.row(text)
+	}
+	var passed []byte
+	for hit := -1; length > 0; length = t.rowLength(text[end:]) {
+		start := end
+		end += length
+		row := text[start:end]
+		lines := bytes.Count(row, []byte{'\n'})
+		t.extractor.Lines += int64(lines)
+		skippable := t.words != nil && lines == 1 && !t.timed(t.Bytes, t.Bytes+int64(length)-1)
+		if skippable && hit < start {
+			hit = start + t.words.Index(text[start:])
+		}
+		if passed = nil; skippable && (hit >= end || t.narrowedOut(row)) && t.isIntact(row) {
+			t.extractor.Events, passed = t.extractor.Events+1, row
+		} else if err := t.row(row); err != nil {
+			return end, err
+		}
+		t.Bytes += int64(length)
+	}
+	t.passed = append(t.passed[:0], passed...)
+	return end, nil
+}
+
+var verbMember = []byte(`"verb"`)
+
+func (t *tableReader) isIntact(row []byte) bool {
+	const shortestEvent = 64
+	if t.holdsLines {
+		return bytes.Contains(row, verbMember)
+	}
+	return len(row) > shortestEvent && bytes.Count(row, []byte{byte(t.delimiter)}) >= len(t.columns)-1
+}
+
+func (t *tableReader) row(row []byte) error {
+	cells, err := t.split(row, t.buffer)
+	if err != nil || isBlankRow(cells) || slices.Equal(cells, t.columns) {
+		return err
+	}
+	if len(cells) < len(t.columns) || !isBlankRow(cells[len(t.columns):]) {
+		t.records.refuse(errRowWidth)
+		return nil
+	}
+	t.records.record(namedRow(t.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
+	t.holdsLines = t.holdsLines || t.hasOriginals && bytes.Contains(row, verbMember)
+	return nil
+}

@@ -1,0 +1,123 @@
+package logfile
+
+// The signs that an export is only a part of a query's result.
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
+)
+
+// These match folded paths in a page, which is an object around a list of records.
+var (
+	tokenPath = regexp.MustCompile(`(next(page|forward)?token|pagetoken|skiptoken|continuationtoken|nextlink|nextcursor|linksnext|pageafter)$|^(cursor|next|metadatacontinue)$`)
+	totalPath = regexp.MustCompile(`(hitstotal(value)?|recordsmatched|total(rows|results|count)|numfound)$|^total$`)
+	// partialValue matches a path and its value.
+	partialValue = regexp.MustCompile(`(timedout|ispartial|hasmore|truncated)=true$|totalrelation=gte$|shardsfailed=[1-9]|^status=(Running|Scheduled|Timeout|Cancelled|Failed)$|^errorcode=PartialError$`)
+
+	scalarMember = regexp.MustCompile(`"([\w@.$]+)"\s*:\s*("[^"]*"|[\w.]+)`)
+	pageBreak    = regexp.MustCompile(`\}\s*,?\s*\{`)
+)
+
+// paging is what the pages of one input say about the whole result.
+type paging struct {
+	rows, total int64
+	hasToken    bool // the last page names a next one
+	isPartial   bool
+}
+
+// page notes the members of a page. It follows those before it, so it replaces their token.
+func (p *paging) page(object []byte) {
+	p.hasToken = false
+	p.members(object, "", 0)
+}
+
+func (p *paging) members(object []byte, path string, depth int) {
+	const deepest = 3
+	for name, value := range jsonscan.Members(object) {
+		if value[0] == '{' && depth < deepest {
+			p.members(value, path+fold(string(name)), depth+1)
+		} else if value[0] != '{' && value[0] != '[' {
+			p.note(path+fold(string(name)), unquote(value))
+		}
+	}
+}
+
+func (p *paging) note(path, value string) {
+	switch {
+	case tokenPath.MatchString(path):
+		p.hasToken = p.hasToken || !isPlaceholder(value)
+	case totalPath.MatchString(path):
+		total, _ := strconv.ParseFloat(value, 64) // any other value is no total
+		p.total = max(p.total, int64(total))
+	case partialValue.MatchString(path + "=" + value):
+		p.isPartial = true
+	}
+}
+
+// between notes the text that is before, between or after the records of an envelope.Splitter.
+func (p *paging) between(text []byte) {
+	for i, part := range pageBreak.Split(string(text), -1) {
+		if i > 0 {
+			p.hasToken = false
+		}
+		for _, match := range scalarMember.FindAllStringSubmatch(part, -1) {
+			p.note(fold(match[1]), unquote([]byte(match[2])))
+		}
+	}
+}
+
+// add adds a section of the input.
+func (p *paging) add(section paging, isLast bool) {
+	p.rows, p.total = p.rows+section.rows, max(p.total, section.total)
+	p.isPartial = p.isPartial || section.isPartial
+	if isLast {
+		p.hasToken = section.hasToken
+	}
+}
+
+// shortfall says why the input is not the whole result, or returns "".
+func (p *paging) shortfall(events int64) string {
+	switch rows := max(p.rows, events); {
+	case p.total > rows:
+		return fmt.Sprintf("has %d of the %d records that its query matched", rows, p.total)
+	case p.hasToken:
+		return "ends with the token of a next page"
+	case p.isPartial:
+		return "is marked as a partial result"
+	}
+	return ""
+}
+
+// outsideRecords receives the input of an envelope.Splitter, and notes the text that is in none of its records.
+type outsideRecords struct {
+	*paging
+	pending  bytes.Buffer
+	offset   int64 // of pending
+	isClosed bool
+}
+
+func (o *outsideRecords) Write(b []byte) (int, error) {
+	if o.isClosed {
+		return len(b), nil
+	}
+	return o.pending.Write(b)
+}
+
+func (o *outsideRecords) skip(r envelope.Record) {
+	if before := o.pending.Next(int(r.Offset - o.offset)); bytes.IndexByte(before, '"') >= 0 {
+		o.between(before)
+	}
+	o.pending.Next(len(r.Text))
+	o.rows, o.offset = o.rows+1, r.Offset+int64(len(r.Text))
+}
+
+func (o *outsideRecords) close() {
+	const longestEnd = 1 << 20 // a longer one is a damaged record
+	o.between(o.pending.Next(longestEnd))
+	o.isClosed = true
+}

@@ -1,0 +1,146 @@
+package logfile
+
+// A recordReader divides JSON of any layout into records, and passes on the one event that each stands for.
+//
+// An array is a list of records, unless it is a row. An object without an event of its own is a page around such lists.
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
+)
+
+var (
+	errRowWidth = errors.New("a row does not have one cell for each column")
+	errNoEvent  = errors.New("events were flattened into fields that do not include an audit ID; export all fields, or the original lines")
+)
+
+type recordReader struct {
+	// found is called with each event, and with text that may be a damaged one. The text is valid until it returns.
+	found func(*reading)
+	// refused is called for each record that has no reading, or more than one.
+	refused func(error)
+
+	paging
+	// hasUnread is true if a record without an event has encoded data or a request for Secrets.
+	hasUnread bool
+	results   int64 // calls of found and refused
+	stopped   bool  // by a callback
+	names     nameCache
+}
+
+func newRecordReader(found func(*reading), refused func(error)) *recordReader {
+	return &recordReader{found: found, refused: refused, names: nameCache{}}
+}
+
+func (r *recordReader) refuse(err error) {
+	r.results++
+	r.refused(err)
+}
+
+// record reads one whole JSON value.
+func (r *recordReader) record(value []byte, at origin) {
+	s := search{names: r.names}
+	s.value(value, at)
+	r.conclude(&s, value, at)
+}
+
+// line reads a line of text, and reports whether it has a record.
+func (r *recordReader) line(line []byte) bool {
+	s, before := search{names: r.names}, r.results
+	s.text(line, origin{})
+	r.conclude(&s, line, origin{})
+	return r.results > before
+}
+
+func (r *recordReader) conclude(s *search, text []byte, at origin) {
+	for i := 0; len(s.readings) > 0 && i < len(s.lists); i++ { // they are fields of this record
+		for element := range jsonscan.Elements(s.lists[i].array) {
+			s.value(element, s.lists[i].child("[]"))
+		}
+	}
+	if s.err != nil {
+		r.refuse(s.err)
+		return
+	}
+	if len(s.readings) > 0 {
+		if chosen, err := choose(s.readings, r.names); err != nil {
+			r.refuse(err)
+		} else {
+			r.results++
+			r.found(&chosen)
+		}
+		return
+	}
+	before, rowsBefore := r.results, r.rows
+	var longest int64
+	for _, list := range s.lists {
+		rows := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}
+		for element := range jsonscan.Elements(list.array) {
+			if rows.read(element); r.stopped {
+				return
+			}
+		}
+		if longest = max(longest, rows.count); !isWholeArray(list.array) {
+			r.refuse(envelope.ErrSyntax)
+		}
+	}
+	hasEvents := r.results > before
+	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
+		r.rows = max(r.rows, rowsBefore+longest)
+		r.page(text)
+	}
+	switch {
+	case hasEvents, s.isOtherService:
+	case s.hasAuditFields:
+		r.refuse(errNoEvent)
+	case hasEncodedData(text), secretPath.Match(text) && !ownMessage.Match(text):
+		r.hasUnread = true
+	}
+}
+
+// isWholeArray reports whether jsonscan.Elements reaches the end of an array, which it does not after a syntax error.
+func isWholeArray(array []byte) bool {
+	rest := array[1:]
+	for element := range jsonscan.Elements(array) {
+		rest = array[cap(array)-cap(element)+len(element):] // element is a slice of array
+	}
+	return string(bytes.Trim(rest, ", \t\r\n")) == "]"
+}
+
+// hasEncodedData reports whether text has gzip data or an event in base64.
+func hasEncodedData(text []byte) bool {
+	return slices.ContainsFunc([]string{envelope.GzipString, "eyJraW5kIjoiRXZlbnQi"}, func(start string) bool { return bytes.Contains(text, []byte(start)) })
+}
+
+// A rowReader reads the elements of one list.
+type rowReader struct {
+	*recordReader
+	origin
+	columns []string
+	count   int64
+}
+
+func (r *rowReader) read(element []byte) {
+	if r.count == 0 && r.columns == nil {
+		if r.columns = headerOf(element); r.columns != nil {
+			return
+		}
+	}
+	r.count++
+	var cells [][]byte
+	if r.columns != nil {
+		cells = cellsOf(element)
+	}
+	switch {
+	case cells == nil:
+		r.record(element, r.origin)
+	case len(cells) != len(r.columns):
+		r.refuse(errRowWidth)
+	default:
+		r.record(namedRow(r.columns, func(to []byte, i int) []byte { return append(to, cells[i]...) }), r.origin)
+	}
+}

@@ -1,0 +1,204 @@
+package logfile
+
+// The search of one record for its readings, and for the lists of further records.
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
+)
+
+const maxDepth = 100
+
+var (
+	errTooDeep      = errors.New("the JSON is nested too deeply")
+	errUnnamedCells = errors.New("a row has the fields of an event, but no column names")
+)
+
+// An origin is where a value is in its export.
+type origin struct {
+	place   string // like a path of jq
+	cluster string
+	depth   int
+}
+
+func (o origin) path() string { return "." + strings.TrimPrefix(o.place, ".") }
+
+func (o origin) child(step string) origin { return origin{o.place + step, o.cluster, o.depth + 1} }
+
+func (o origin) isInLineField() bool {
+	return lineField.MatchString(fold(o.place[strings.LastIndexByte(o.place, '.')+1:]))
+}
+
+// A recordList is a JSON array of records. If it is the rows of a table, it has columns.
+type recordList struct {
+	origin
+	array   []byte
+	columns []string
+}
+
+type search struct {
+	names          nameCache
+	readings       []reading
+	lists          []recordList
+	hasAuditFields bool
+	isOtherService bool // of Cloud Logging
+	err            error
+}
+
+func membersOf(object []byte, names nameCache) []member {
+	members := make([]member, 0, 16)
+	for name, value := range jsonscan.Members(object) {
+		members = append(members, member{names.get(name), value})
+	}
+	return members
+}
+
+func (s *search) value(value []byte, at origin) {
+	switch {
+	case at.depth > maxDepth:
+		s.err = errTooDeep
+	case value[0] == '{':
+		s.object(value, at)
+	case value[0] == '[':
+		s.array(value, at, nil)
+	case value[0] == '"' && mayHoldEvent(value):
+		s.text(bytes.TrimSpace(jsonscan.AppendText(make([]byte, 0, len(value)), value)), at)
+	}
+}
+
+// mayHoldEvent is a quick test for text with JSON that has an audit ID or a Cloud Logging payload, in any spelling.
+func mayHoldEvent(text []byte) bool {
+	has := func(part string) bool { return bytes.Contains(text, []byte(part)) }
+	return has("{") && slices.ContainsFunc([]string{"udit", "UDIT", "ayload", "AYLOAD"}, has)
+}
+
+func (s *search) object(object []byte, at origin) {
+	members := membersOf(object, s.names)
+	if !endsWithLastMember(object, members) {
+		s.readings = append(s.readings, reading{origin: at, text: object})
+		return
+	}
+	at.cluster = cmp.Or(clusterAmong(members, object), at.cluster)
+	columns := columnsAmong(members)
+	first := len(s.readings)
+	for _, m := range members {
+		isNew := !slices.ContainsFunc(s.readings[first:], func(r reading) bool { return r.prefix == m.name.siblingPrefix })
+		if m.name.identifies != 0 && isNew && hasValue(m.value) {
+			s.read(object, members, m.name, at)
+		}
+	}
+	for _, m := range members {
+		switch {
+		case m.name.isEventField:
+			s.hasAuditFields = s.hasAuditFields || hasValue(m.value) && (m.name.isAuditField || len(s.readings) == 0 && mayHoldEvent(m.value))
+		case isIndex(m.name.raw) && isIndex(members[0].name.raw): // a list that has its indexes for names
+			s.lists = append(s.lists, recordList{origin: at, array: slices.Concat([]byte("["), m.value, []byte("]"))})
+		case m.value[0] == '[' && isRows(m.name):
+			s.array(m.value, at.child("."+m.name.raw), columns)
+		case m.value[0] == '{', m.value[0] == '[', mayHoldEvent(m.value):
+			s.value(m.value, at.child("."+m.name.raw))
+		default:
+			s.hasAuditFields = s.hasAuditFields || m.name.isAuditField && hasValue(m.value)
+		}
+	}
+}
+
+func hasValue(value []byte) bool { return string(value) != "null" && string(value) != `""` }
+
+// endsWithLastMember reports whether the members are all of the object, which they are not after a syntax error.
+func endsWithLastMember(object []byte, members []member) bool {
+	rest := object[1:]
+	if len(members) > 0 {
+		last := members[len(members)-1].value
+		rest = object[cap(object)-cap(last)+len(last):] // last is a slice of object
+	}
+	return string(bytes.TrimSpace(rest)) == "}"
+}
+
+// read adds the reading in which the object is the event.
+func (s *search) read(object []byte, members []member, id *fieldName, at origin) {
+	r := reading{origin: at, form: rebuilt, members: members, prefix: id.siblingPrefix, isEntry: id.identifies == loggingEntry}
+	switch {
+	case r.isEntry:
+		r.text, r.err = fieldsOf(members, r.prefix, s.names).rebuildEntry()
+	case r.prefix == "" && len(object) <= envelope.MaxEvent && isOriginal(members):
+		r.form, r.text = original, object
+	default:
+		r.text, r.err = fieldsOf(members, r.prefix, s.names).rebuildEvent()
+	}
+	if r.err != nil {
+		r.form = incomplete
+	} else if r.text == nil {
+		s.isOtherService = true
+		return
+	}
+	s.readings = append(s.readings, r)
+}
+
+func (s *search) array(array []byte, at origin, columns []string) {
+	if columns != nil {
+		s.lists = append(s.lists, recordList{at, array, columns})
+	} else if object := pairsAsObject(array); object != nil {
+		s.object(object, at.child("[]"))
+	} else if cells := unnamedCells(array); cells != nil {
+		s.cells(cells, at.child("[]"))
+	} else {
+		s.lists = append(s.lists, recordList{origin: at, array: array})
+	}
+}
+
+// cells searches a row without names. If the row itself is an event, any cell may be one that a client chose.
+func (s *search) cells(cells [][]byte, at origin) {
+	for _, cell := range cells {
+		if string(cell) == `"`+finalStage+`"` {
+			s.err = errUnnamedCells
+		}
+		s.value(cell, at)
+	}
+}
+
+// text searches a string or a line. It takes only whole values, because a piece of a line can start inside a request body.
+func (s *search) text(text []byte, at origin) {
+	at.depth++
+	values, isSequence := jsonValues(text)
+	switch {
+	case isSequence && len(values) == 1:
+		s.value(values[0], at)
+	case isSequence && bytes.Count(text, []byte{'\n'}) >= len(values)-1:
+		s.lists = append(s.lists, recordList{origin: at, array: slices.Concat([]byte("["), bytes.Join(values, []byte(",")), []byte("]"))})
+	default:
+		s.line(text, at)
+	}
+}
+
+// jsonValues splits text that has only JSON values and whitespace.
+func jsonValues(text []byte) (values [][]byte, ok bool) {
+	for len(text) > 0 {
+		length, _ := jsonscan.Skip(text)
+		if length < 0 || !strings.Contains(`{["`, string(text[:1])) {
+			return nil, false
+		}
+		values, text = append(values, text[:length]), bytes.TrimSpace(text[length:])
+	}
+	return values, len(values) > 0
+}
+
+func (s *search) line(line []byte, at origin) {
+	cells, ok := lineCells(line)
+	if !ok && eventTrace.Match(line) {
+		s.readings = append(s.readings, reading{origin: at, text: line})
+	}
+	for _, cell := range cells {
+		if s.names.get(cell.label).isEventField {
+			s.hasAuditFields = true
+		} else {
+			s.value(cell.value, at)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+)
+
+var decoyLine = auditlog.Line(request(3, decoyUser, "get", "orders-db", ""), "")
+
+func csvCell(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
+
+// edited returns a line with its fields changed.
+func edited(line string, change func(object)) string {
+	record := parse(line)
+	change(record)
+	return marshal(record)
+}
+
+func TestRecordShapes(t *testing.T) {
+	both := func(wrap func(line string) string) string { return wrap(patch) + "\n" + wrap(get) + "\n" }
+	azure := func(line string) string {
+		e := parse(line)
+		return marshal(object{
+			"AuditId": e["auditID"], "Stage": e["stage"], "RequestUri": e["requestURI"], "Verb": e["verb"], "User": marshal(e["user"]),
+			"UserAgent": decoyLine, "ObjectRef": marshal(e["objectRef"]), "ResponseStatus": marshal(e["responseStatus"]), "RequestObject": "None",
+			"RequestReceivedTime": e["requestReceivedTimestamp"], "StageReceivedTime": e["stageTimestamp"],
+		})
+	}
+	datadog := func(line string) string {
+		return edited(line, func(e object) {
+			e["http"], e["responseStatus"] = object{"method": e["verb"], "status_code": 200}, object{}
+			delete(e, "verb")
+		})
+	}
+	large := auditlog.Line(request(2, "ben", "get", "orders-db", ""), quote(strings.Repeat("x", 16<<20)))
+	for name, export := range map[string]string{
+		"AKSAudit": both(azure),
+		"Datadog":  both(datadog),
+		"Logs Insights as text": "Complete\n" + both(func(line string) string {
+			return "RESULTS\tclient\t" + decoyLine + "\nRESULTS\t@message\t" + line
+		}),
+		"a copy of the object's name": both(func(line string) string {
+			return `{"audit":` + line + `,"orchestrator":{"resource":{"name":` + quote(decoyLine) + `}}}`
+		}),
+		"logfmt":           both(func(line string) string { return "user_agent=" + quote(decoyLine) + " msg=" + quote(line) }),
+		"JSON strings":     both(quote),
+		"a header row":     `[["userAgent","message"],[` + quote(decoyLine) + "," + quote(patch) + `],["",` + quote(get) + "]]",
+		"Athena":           `{"Rows":[{"Data":[{"VarCharValue":"line"}]},{"Data":[{"VarCharValue":` + quote(patch) + `}]},{"Data":[{"VarCharValue":` + quote(get) + `}]}]}`,
+		"columns of lines": `{"data":{"values":[[1,2],[` + quote(patch) + "," + quote(get) + `]]}}`,
+		"indexes as names": `{"0":{"a":` + patch + `},"1":{"a":` + get + "}}",
+		"CSV (Macintosh)":  "time,message\r1," + csvCell(patch) + "\r2," + csvCell(get) + "\r",
+		"two joined CSVs":  both(func(line string) string { return "time,message\n17," + csvCell(line) }),
+		"a cell with rows": "note,message\n" + both(func(line string) string { return csvCell("\nx,"+csvCell("y")+"\n") + "," + csvCell(line) }),
+		"a 16 MiB line":    `{"a":` + patch + "}\n" + `{"a":` + large + "}\n",
+		"a 16 MiB record":  "[\n" + `{"a":` + patch + "},\n" + `{"a":` + large + "}]",
+		"archives":         auditlog.Gzip(tarOf(patch, "\x00\x05\x16\x07\x00\x02", zipOf(auditlog.Gzip(get)))),
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+" --strict", export)
+			require.NoError(t, err)
+			assert.Regexp(t, bothRows, out)
+			assert.NotContains(t, out, decoyUser)
+		})
+	}
+}
+
+func TestRefusedRecords(t *testing.T) {
+	without := func(names ...string) string {
+		record := flatten(parse(get), ".", false)
+		for _, name := range names {
+			delete(record, name)
+		}
+		return marshal(record)
+	}
+	damagedTar := auditlog.Gzip(tarOf(get))
+	for name, c := range map[string]struct{ export, cause string }{
+		"two events":                    {`{"a":` + get + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
+		"an event beside other fields":  {strings.Replace(without(), "{", `{"message":`+quote(decoyLine)+",", 1), "two readings are possible"},
+		"an event beside a damaged one": {`{"a":` + quote(get[:300]) + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
+		"a field with two values":       {strings.Replace(without(), "{", `{"VERB":"list",`, 1), "different values"},
+		"only a user agent":             {`{"userAgent":` + quote(decoyLine) + "}", "do not include an audit ID"},
+		"a row without names":           {`[["1","ResponseComplete","get",` + quote(decoyLine) + "]]", "no column names"},
+		"a line without names":          {"1\tResponseComplete\tget\t" + decoyLine, "inside other text"},
+		"a short row":                   {`{"columns":["userAgent","message"],"rows":[[` + quote(decoyLine) + "]]}", "one cell for each column"},
+		"a short row of CSV":            {"auditID,userAgent,message\n1," + csvCell(decoyLine), "one cell for each column"},
+		"a cut cell":                    {"time,message\n1," + csvCell(get) + "\n2," + csvCell(get)[:300], "the rest of the table"},
+		"quotes in raw TSV":             {"auditID\tuserAgent\n1\t\"\n2\tx\n3\t\"\n", "look like rows"},
+		"no verb":                       {strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
+		"no verb in a later line":       {patch + "\n" + strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
+		"an HTTP method":                {strings.Replace(without("verb"), "{", `{"http.method":"GET",`, 1), "no verb"},
+		"no resource":                   {without("objectRef.resource"), "no objectRef"},
+		"no name":                       {without("objectRef.name"), "no objectRef.name"},
+		"no namespace":                  {without("objectRef.namespace"), "no objectRef.namespace"},
+		"an altered name":               {strings.Replace(without(), `"orders-db"`, `"Orders-db"`, 1), "does not fit its requestURI"},
+		"no user":                       {without("user.username"), "no user.username"},
+		"no status":                     {without("responseStatus.code"), "no responseStatus.code"},
+		"an ambiguous date":             {strings.ReplaceAll(without(), "2026-05-04T", "05/04/2026 "), "year first"},
+		"another product":               {`{"auditID":"1","requestURI":"/v1/secrets/shop/orders-db","user":{"name":"u-1"},"method":"GET"}`, "not from kube-apiserver"},
+		"a cut archive":                 {damagedTar[:len(damagedTar)-4], "unexpected EOF"},
+		"two joined archives":           {tarOf(patch) + tarOf(get), "follows the end"},
+		"deep archives":                 {tarOf(tarOf(tarOf(tarOf(get)))), "nested at most 3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+"/0", c.export)
+			assert.ErrorContains(t, err, c.cause)
+			assert.NotContains(t, out, decoyUser)
+			assert.NotContains(t, out, "audit policy")
+		})
+	}
+}
+
+func TestUnknownHTTPMethodIsNoDamage(t *testing.T) {
+	unknown := strings.Replace(auditlog.Line(auditlog.Refused(request(3, "cy", "x", "tls", "")), ""), `"verb":"x"`, `"verb":""`, 1)
+	_, err := run(t, whoDB+" --strict", patch+"\n"+get+"\n"+unknown+"\n")
+	assert.NoError(t, err)
+}
+
+func TestUnreadInputIsNotCovered(t *testing.T) {
+	pod := request(1, "kubelet", "get", "web", "")
+	pod.ObjectRef.Resource, pod.RequestURI = "pods", "/api/v1/namespaces/shop/pods/web"
+	line := auditlog.Line(pod, "")
+	cloudWatch := `{"logStreamName":"kube-apiserver-audit-1","message":` + quote(line) + "}"
+	for name, c := range map[string]struct {
+		files []string
+		cause string
+	}{
+		"a total":          {[]string{`{"hits":{"total":{"value":7},"hits":[{"_source":` + line + "}]}}"}, "has 1 of the 7 records"},
+		"a lower bound":    {[]string{`{"hits":{"total":{"value":1,"relation":"gte"},"hits":[{"_source":` + line + "}]}}"}, "partial result"},
+		"recordsMatched":   {[]string{`{"results":[[{"field":"@message","value":` + quote(line) + `}]],"statistics":{"recordsMatched":2.0}}`}, "has 1 of the 2"},
+		"a running query":  {[]string{`{"results":[[{"field":"@message","value":` + quote(line) + `}]],"status":"Running"}`}, "partial result"},
+		"a trailing token": {[]string{"{\n \"events\": [\n  " + cloudWatch + "\n ],\n \"NextToken\": \"a\"\n}\n"}, "next page"},
+		"a leading token":  {[]string{`{"nextToken":"a","events":[` + cloudWatch + "]}"}, "next page"},
+		"an empty page":    {[]string{line, `{"events":[],"nextToken":"a"}`}, "next page"},
+		"Parquet":          {[]string{line, "PAR1\x15\x00\x15"}, "may hold audit events"},
+		"XML":              {[]string{line, "<row><auditID>1</auditID></row>"}, "may hold audit events"},
+		"base64":           {[]string{line, `{"body":"eyJraW5kIjoiRXZlbnQiLCJhcGlW"}`}, "may hold audit events"},
+		"a proxy's log":    {[]string{`{"a":` + line + "}\n" + `{"path":"/api/v1/secrets"}`}, "may hold audit events"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB, c.files...)
+			require.NoError(t, err)
+			assert.Regexp(t, "Not covered: .*"+c.cause+".*\nSearched ", out)
+			assert.NotContains(t, out, "audit policy")
+			_, err = run(t, whoDB+" --strict", c.files...)
+			assert.ErrorContains(t, err, "not covered")
+		})
+	}
+}
+
+func TestClusterNamesOfStores(t *testing.T) {
+	for name, layout := range map[string]string{
+		"Logs Insights": `{"@log":"1:/aws/eks/%s/cluster","@message":%s}`,
+		"Datadog":       `{"tags":["env:a","kube_cluster_name:%s"],"attributes":%s}`,
+	} {
+		out, err := run(t, whoDB, fmt.Sprintf(layout+"\n"+layout, "staging", patch, "prod", get))
+		require.NoError(t, err, name)
+		assert.Contains(t, out, "several clusters: prod, staging", name)
+	}
+}
+
+func TestCheckReadsArchives(t *testing.T) {
+	out, err := run(t, "check LOGS/0", tarOf("Notes.\n", patch+"\n", get+"\n"))
+	require.NoError(t, err)
+	assert.Contains(t, out, ": 2 events")
+	_, err = run(t, "check LOGS/0", zipOf("Notes.\n"))
+	assert.Error(t, err)
+}
+
+func TestIdleServer(t *testing.T) {
+	log := func(from, to time.Duration, resource string) string {
+		var events []event.Event
+		for at := from; at <= to; at += 2 * time.Second {
+			e := auditlog.At(request(int(at/time.Second), "system:apiserver", "get", "tls", ""), start.Add(at))
+			e.RequestURI += resource
+			events = append(events, e)
+		}
+		return lines(events...)
+	}
+	for name, c := range map[string]struct {
+		silence   time.Duration
+		resource  string
+		isCovered bool
+	}{
+		"between two watches":   {10 * time.Minute, "", true},
+		"for longer":            {13 * time.Minute, "", false},
+		"although leases renew": {4 * time.Minute, "/leases/a", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+" --strict", log(0, 2*time.Minute+c.silence, ""), log(time.Second, 2*time.Minute, c.resource))
+			assert.Equal(t, c.isCovered, err == nil, out)
+			assert.Equal(t, !c.isCovered, strings.Contains(out, "before the logs of other kube-apiservers"))
+		})
+	}
+}
