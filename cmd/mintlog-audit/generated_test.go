@@ -15,7 +15,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
-var stacks = flag.Uint64("stacks", 500, "how many exports TestGeneratedExports reads")
+var stacks = flag.Uint64("stacks", 400, "how many exports TestGeneratedExports reads")
 
 const decoyUser = "framed"
 

@@ -169,6 +169,9 @@ func (l *checkedLog) String() string {
 	} else if more := l.Counts.Unreadable - int64(len(l.Problems)); more > 0 {
 		line("%d more lines are not audit events; --all lists them", more)
 	}
+	if l.Format != "" && l.result.isReadByRecord() {
+		line("warning: live ingest cannot read this format")
+	}
 	for _, warning := range l.warnings {
 		line("warning: %s", warning)
 	}

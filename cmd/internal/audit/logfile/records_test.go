@@ -98,7 +98,8 @@ func FuzzTable(f *testing.F) {
 // Rows are skipped only beyond the head, so these exports are longer than that.
 func TestPrefilterOfTablesAndEntries(t *testing.T) {
 	const count, listEvery = 9000, 97
-	flat, held, entries := carrierRows("")[:1], [][]string{{"time", "message"}}, ""
+	flat, held := carrierRows("")[:1], [][]string{{"time", "message"}}
+	var entries strings.Builder
 	var last time.Time
 	for n := range count {
 		verb, name := "get", "other"
@@ -110,7 +111,7 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 		stamp := last.Format(time.RFC3339Nano)
 		flat = append(flat, []string{e.AuditID, "ResponseComplete", verb, "jane", strings.Repeat("x", 80), "secrets", "shop", name, "200", stamp, ""})
 		held = append(held, []string{stamp, auditlog.Line(e, "")})
-		entries += fmt.Sprintf(`{"insertId":"%d","timestamp":%q,"protoPayload":{"serviceName":"k8s.io","methodName":"io.k8s.core.v1.secrets.%s",`+
+		fmt.Fprintf(&entries, `{"insertId":"%d","timestamp":%q,"protoPayload":{"serviceName":"k8s.io","methodName":"io.k8s.core.v1.secrets.%s",`+
 			`"resourceName":"core/v1/namespaces/shop/secrets/%s","authenticationInfo":{"principalEmail":"jane"}}}`+"\n", n, stamp, verb, name)
 	}
 	scan := func(export string) (r Result, lists int) {
@@ -125,7 +126,7 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 		require.NoError(t, err)
 		return results[0], lists
 	}
-	for name, export := range map[string]string{"fields": csvOf(flat, ','), "lines": csvOf(held, ';'), "entries": entries} {
+	for name, export := range map[string]string{"fields": csvOf(flat, ','), "lines": csvOf(held, ';'), "entries": entries.String()} {
 		r, lists := scan(export)
 		require.Equal(t, count/listEvery+1, lists, name)
 		require.EqualValues(t, count, r.Events, name)
