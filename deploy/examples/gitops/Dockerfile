@@ -6,6 +6,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY cmd cmd
 COPY ingest ingest
+COPY internal internal
 COPY mint mint
 COPY projector projector
 COPY store store
