@@ -60,10 +60,12 @@ var builtInStatus = map[string]Status{
 		Object: StatusObject{Group: "postgresql.cnpg.io", Version: "v1", Resource: "databaseroles", Name: releasePlaceholder + "-" + accountPlaceholder},
 		Keep: []string{
 			"metadata.generation", "metadata.managedFields", "spec.name", "spec.cluster.name", "spec.passwordSecret.name",
+			"spec.password.mode", "spec.password.secret",
 			"status.observedGeneration", "status.applied", "status.secretResourceVersion",
 		},
 		Expression: `it.?spec.?name.orValue("") != username ? "Unknown" :
-			secretName != "" && it.?spec.?passwordSecret.?name.orValue("") != secretName ? "Pending" :
+			secretName != "" && secretName != (it.?spec.?password.?mode.orValue("") == "secret" ?
+				it.spec.password.?secret.orValue("") : it.?spec.?passwordSecret.?name.orValue("")) ? "Pending" :
 			!it.?status.?applied.orValue(true) ? "Failed" :
 			it.?status.?observedGeneration.orValue(0) < it.?metadata.?generation.orValue(0) ? "Pending" :
 			includes(it.?status.?secretResourceVersion.orValue("")) ? "Applied" : "Pending"`,

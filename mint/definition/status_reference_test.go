@@ -29,6 +29,15 @@ func TestStatusChecksWhatTheObjectManages(t *testing.T) {
 	f("Pending", "cloudnative-pg-role", role("theirs", "2"))
 	f("Pending", "cloudnative-pg-role", role("ours", "1"))
 
+	stanza := func(mode, secret string) string {
+		return strings.Replace(role(secret, "2"), "passwordSecret: {name: ", "password: {mode: "+mode+", secret: ", 1)
+	}
+	f("Applied", "cloudnative-pg-role", stanza("secret", "ours"))
+	f("Pending", "cloudnative-pg-role", stanza("secret", "theirs"))
+	for _, mode := range []string{"generate", "external", "setNull"} {
+		f("Pending", "cloudnative-pg-role", stanza(mode, "ours"))
+	}
+
 	f("Unknown", "mariadb", "{metadata: {name: billing-app}, spec: {name: shop.app}}")
 	f("Failed", "mariadb", "{metadata: {name: billing-app}, spec: {}}")
 	f("Failed", "mariadb", "{metadata: {name: shop.app}, spec: {name: other}}")

@@ -26,7 +26,11 @@ const (
 	maxInterval    = 5 * time.Second // some engines lock an account after many failed logins
 
 	wrongPassword = "the engine rejects the password: it is wrong or not applied yet"
+
+	insufficientPrivilege = "42501" // SQLSTATE
 )
+
+var errNoConnect = errors.New("grant it CONNECT on that database")
 
 // A loginAccount is one login on one database server.
 type loginAccount struct {
@@ -74,10 +78,14 @@ func (a *loginAccount) postgresql(ctx context.Context, password string) error {
 	if err == nil {
 		return connection.Close(ctx)
 	}
-	if server, ok := errors.AsType[*pgconn.PgError](err); ok && bool(accepted) && isDatabaseError(server) {
-		return nil
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || !bool(accepted) || !isDatabaseError(server) {
+		return err
 	}
-	return err
+	if a.database != "" && server.Code == insufficientPrivilege {
+		return errNoConnect
+	}
+	return nil // the password is right, and a login needs no access to the default database
 }
 
 // acceptance receives a protocol trace, one message per write, and records only whether the server has accepted the password.
@@ -92,7 +100,9 @@ func (a *acceptance) Write(message []byte) (int, error) {
 
 // isDatabaseError matches an unknown database and a missing CONNECT privilege. PostgreSQL checks both after the password, but
 // PgBouncer also forwards them from its own connection before it has asked for one.
-func isDatabaseError(e *pgconn.PgError) bool { return e.Code == "3D000" || e.Code == "42501" }
+func isDatabaseError(e *pgconn.PgError) bool {
+	return e.Code == "3D000" || e.Code == insufficientPrivilege
+}
 
 func (a *loginAccount) mariadb(ctx context.Context, password string) error {
 	config := mysql.NewConfig()
@@ -112,6 +122,9 @@ func (a *loginAccount) mariadb(ctx context.Context, password string) error {
 
 // classify turns the result of an attempt into success, a reason to retry or a permanent error.
 func (a *loginAccount) classify(err error) (pending string, permanent error) {
+	if errors.Is(err, errNoConnect) {
+		return "", fmt.Errorf("%s accepts the password of %q, but denies it access to the database %q: %w", a.Address(), a.username, a.database, err)
+	}
 	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
 		switch {
 		case isDatabaseError(server):

@@ -46,7 +46,7 @@ func (f *loginFlags) Add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Address, "address", "", "Database address for the login check, as HOST or HOST:PORT.")
 	flags.StringVar(&f.engine, "engine", "", "Engine for the login check: postgresql or mariadb. Detected from the credential by default.")
-	flags.StringVar(&f.database, "database", "", "Database for the login check. Behind a pooler, it must be one that the pooler serves.")
+	flags.StringVar(&f.database, "database", "", "Database for the login check. On PostgreSQL, the login needs CONNECT on it. Behind a pooler, it must be one that the pooler serves.")
 	flags.StringVar(&f.tlsMode, "tls", tlsVerify, "TLS mode for the login check: verify-full, require (any certificate) or disable.")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "PEM file with the database's CA. Defaults to the system roots.")
 	flags.StringVar(&f.tlsName, "tls-name", "", "Expected name in the database's certificate. Defaults to the host of --address.")

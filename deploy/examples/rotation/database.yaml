@@ -20,6 +20,7 @@ spec:
       # Both logins act as orders_owner, so each can use the tables that the other creates.
       postInitApplicationSQL:
         - CREATE ROLE orders_owner NOLOGIN
+        - GRANT CONNECT ON DATABASE orders TO orders_owner # CloudNativePG 1.31 revokes it from PUBLIC
         - GRANT ALL ON SCHEMA public TO orders_owner
         - CREATE ROLE blue LOGIN IN ROLE orders_owner
         - CREATE ROLE green LOGIN IN ROLE orders_owner

@@ -77,6 +77,18 @@ func TestPluginLoginCheck(t *testing.T) {
 	f(0, "logged in", password, pg+" --tls-name=db.example --tls-ca="+ca)
 	f(1, "TLS handshake", password, pg+" --tls-name=other.example --tls-ca="+ca)
 
+	t.Run("without CONNECT", func(t *testing.T) {
+		query := func(sql string) {
+			_, err := postgresql.Query(t.Context(), sql)
+			require.NoError(t, err)
+		}
+		query("CREATE DATABASE private; REVOKE CONNECT ON DATABASE private, postgres FROM PUBLIC;")
+		defer query("GRANT CONNECT ON DATABASE postgres TO PUBLIC;")
+		f(0, "logged in", password, pg+" --tls=disable")
+		f(1, "grant it CONNECT", password, pg+" --tls=disable --database=private")
+		query("GRANT CONNECT ON DATABASE private TO checked;")
+		f(0, "logged in", password, pg+" --tls=disable --database=private")
+	})
 	t.Run("behind PgBouncer", func(t *testing.T) {
 		pooler := "--tls=disable --timeout=3s --address=" + startPgBouncer(t, postgresql)
 		f(0, "logged in", password, pooler+" --database=postgres")

@@ -8,7 +8,12 @@ spec:
   enableSuperuserAccess: true # for the hook Jobs
   bootstrap:
     # CloudNativePG resets the owner's password whenever a primary starts. The default owner is "app".
-    initdb: {database: app, owner: bootstrap_owner}
+    initdb:
+      database: app
+      owner: bootstrap_owner
+      postInitApplicationSQL: # CloudNativePG 1.31 revokes CONNECT from PUBLIC. Every user is a member of this role.
+        - CREATE ROLE "cozystack:managed" NOLOGIN
+        - GRANT CONNECT ON DATABASE app TO "cozystack:managed"
   managed:
     roles:
       - {name: "cozystack:managed", ensure: present, login: false, superuser: false}
