@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/mint/internal/opensearch"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -66,6 +67,7 @@ func New(of Application, name, username string, more map[string]string) *corev1.
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: of.Namespace, Name: name, Labels: Labels(of, more), OwnerReferences: []metav1.OwnerReference{of.Owner()},
+			Annotations: opensearch.Annotations(of.Kind, of.Namespace),
 		},
 		Type: corev1.SecretTypeBasicAuth,
 		Data: map[string][]byte{corev1.BasicAuthUsernameKey: []byte(username)},

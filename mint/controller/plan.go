@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/internal/opensearch"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -109,7 +110,7 @@ func (p *plan) place(o observed, a definition.Account, secret *corev1.Secret) {
 		p.waiting = true
 	case !ours(secret, o.release):
 		p.problems = append(p.problems, foreignSecret(secret.Name))
-	case len(driftedLabels(secret, o)) > 0 || !o.release.Identity().Owns(secret):
+	case len(driftedLabels(secret, o))+len(driftedAnnotations(secret, o)) > 0 || !o.release.Identity().Owns(secret):
 		p.repair = append(p.repair, secret)
 	}
 }
@@ -224,4 +225,9 @@ func driftedLabels(secret *corev1.Secret, o observed) map[string]string {
 		return ok && is == value
 	})
 	return labels
+}
+
+// driftedAnnotations returns a merge patch for the annotations that the engine's operator depends on.
+func driftedAnnotations(secret *corev1.Secret, o observed) map[string]any {
+	return opensearch.Repair(o.release.Kind, o.release.Namespace, secret.Annotations)
 }

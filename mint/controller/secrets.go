@@ -115,11 +115,14 @@ func (c *Controller) newSecret(ctx context.Context, o observed, account definiti
 	return secret, accountsecret.Begin(secret, ledger.Create, stored, o.block.Format.Name, time.Now(), c.Random)
 }
 
-// repair puts labels and owner back, and touches nothing else.
+// repair puts labels, the operator's annotations and owner back, and touches nothing else.
 func (c *Controller) repair(ctx context.Context, o observed, secret *corev1.Secret) error {
 	metadata := map[string]any{}
 	if labels := driftedLabels(secret, o); len(labels) > 0 {
 		metadata["labels"] = labels
+	}
+	if annotations := driftedAnnotations(secret, o); len(annotations) > 0 {
+		metadata["annotations"] = annotations
 	}
 	if of := o.release.Identity(); !of.Owns(secret) {
 		metadata["ownerReferences"] = append(slices.Clone(secret.OwnerReferences), of.Owner())
