@@ -1,5 +1,5 @@
 # Runs Vector with the ConfigMap and the Secrets that docs/guides/install-on-eks-or-aks.md creates. It keeps no state: a message leaves
-# the cloud's queue only after mintlog has stored its events.
+# the cloud's queue only after mintlog has stored its events, or has rejected it as malformed or too large.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: audit-shipper, namespace: mintlog}

@@ -24,6 +24,8 @@ sinks:
     compression: gzip
     batch: {max_bytes: 4000000}
     acknowledgements: {enabled: true}
+    # By default Vector drops a batch on 401 and 404, for which mintlog records no gap. This list replaces the default one.
+    retry_strategy: {type: custom, status_codes: [401, 404, 408, 429, 500, 502, 503, 504]}
     tls:
       ca_file: /etc/shipper/server/ca.crt
       crt_file: /etc/shipper/client/tls.crt

@@ -5,7 +5,14 @@ Parameters:
 Resources:
   Queue:
     Type: AWS::SQS::Queue
-    Properties: {MessageRetentionPeriod: 1209600, VisibilityTimeout: 300}
+    Properties:
+      MessageRetentionPeriod: 1209600
+      VisibilityTimeout: 300
+      RedrivePolicy: {deadLetterTargetArn: !GetAtt DeadLetters.Arn, maxReceiveCount: 12}
+  # Holds the objects that mintlog has not accepted within an hour. Each attempt to deliver an oversized one records a loss.
+  DeadLetters:
+    Type: AWS::SQS::Queue
+    Properties: {MessageRetentionPeriod: 1209600}
   QueuePolicy:
     Type: AWS::SQS::QueuePolicy
     Properties:
@@ -47,7 +54,7 @@ Resources:
         BucketARN: !GetAtt Bucket.Arn
         RoleARN: !GetAtt DeliveryRole.Arn
         CompressionFormat: UNCOMPRESSED # the records are already compressed
-        BufferingHints: {IntervalInSeconds: 10, SizeInMBs: 1} # an object must fit into one webhook request
+        BufferingHints: {IntervalInSeconds: 10, SizeInMBs: 1} # an object should fit into one webhook request; Firehose may exceed this
   SubscriptionRole:
     Type: AWS::IAM::Role
     Properties:
@@ -92,3 +99,4 @@ Resources:
       RoleArn: !GetAtt ShipperRole.Arn
 Outputs:
   QueueURL: {Value: !Ref Queue}
+  DeadLetterQueueARN: {Value: !GetAtt DeadLetters.Arn}

@@ -80,6 +80,9 @@ func TestCloudConfigurations(t *testing.T) {
 			require.NotContains(t, source, "decoding", "the record below is that of the default decoding")
 			require.Equal(t, map[string]any{"codec": "json"}, sink["encoding"])
 			assert.Equal(t, map[string]any{"enabled": true}, sink["acknowledgements"], "otherwise a restart loses events")
+			retries, _ := sink["retry_strategy"].(map[string]any)
+			assert.Equal(t, "custom", retries["type"])
+			assert.Subset(t, retries["status_codes"], []any{401.0, 404.0, 429.0, 503.0}, "mintlog has stored nothing of such a batch")
 
 			for _, key := range regexp.MustCompile(`SECRET\[source\.(\w+)\]`).FindAllStringSubmatch(text, -1) {
 				assert.Regexp(t, `--from-(literal|file) '?`+key[1]+"=", read(t, cloudGuide))
@@ -117,6 +120,7 @@ func TestCloudConfigurations(t *testing.T) {
 		for _, name := range references {
 			assert.True(t, name[1] == "AWS" || stack.Resources[name[1]] != nil || stack.Parameters[name[1]] != nil, name[0])
 		}
+		assert.Contains(t, text, "RedrivePolicy: {deadLetterTargetArn: ", "otherwise an oversized object is recorded as a loss for 14 days")
 		assert.Contains(t, text, "ServiceAccount: "+pod.Spec.ServiceAccountName+"\n")
 	})
 
