@@ -42,10 +42,15 @@ rules:
   - level: Metadata
     omitStages: ["RequestReceived"]
     resources:
-      - {group: "", resources: ["pods/exec", "pods/attach", "pods/ephemeralcontainers"]}
+      - {group: "", resources: ["pods/exec", "pods/attach", "pods/ephemeralcontainers", "pods/portforward"]}
+      - {group: "", resources: ["nodes/proxy", "pods/proxy", "services/proxy"]}
+  # Server-side apply creates an object with the verb patch.
   - level: Metadata
     omitStages: ["RequestReceived"]
-    verbs: ["create"]
+    verbs: ["create", "update", "patch"]
     resources:
-      - {group: "", resources: ["pods"]}
+      - {group: "", resources: ["pods", "replicationcontrollers"]}
+      - {group: apps, resources: ["daemonsets", "deployments", "replicasets", "statefulsets"]}
+      - {group: batch, resources: ["cronjobs", "jobs"]}
+      - {group: certificates.k8s.io, resources: ["certificatesigningrequests", "certificatesigningrequests/approval"]}
   - level: None
