@@ -69,7 +69,7 @@ func NewCollector(q AccessQuery) *Collector {
 
 // Observe selects the events that concern the Secret.
 func (c *Collector) Observe(e *event.Event) bool {
-	if !c.query.concerns(e) {
+	if c.TooLarge() || !c.query.concerns(e) {
 		return false
 	}
 	c.Named = c.Named || e.ObjectRef.Name != ""
@@ -86,7 +86,7 @@ func (q *AccessQuery) inRange(e *event.Event) bool {
 func (c *Collector) Add(request *audit.Request) {
 	q, e := &c.query, &request.Event
 	r := newRow(e, q.Name)
-	if r.Access == "" || !q.inRange(e) || q.Sender != nil && !q.Sender(e) || len(q.Verbs) > 0 && !slices.Contains(q.Verbs, r.Verb) {
+	if c.TooLarge() || r.Access == "" || !q.inRange(e) || q.Sender != nil && !q.Sender(e) || len(q.Verbs) > 0 && !slices.Contains(q.Verbs, r.Verb) {
 		return
 	}
 	if refused := r.Effect == attribution.EffectRefused; refused != q.Denied && !(refused && audit.QuotesSecret(e)) {
@@ -124,6 +124,9 @@ func (r *AccessRow) Actor() attribution.Actor {
 func newestFirst(a, b AccessRow) int {
 	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.AuditID, b.AuditID), cmp.Compare(a.Who, b.Who), cmp.Compare(a.Verb, b.Verb))
 }
+
+// TooLarge reports whether the Collector has stopped at MaxGroups.
+func (c *Collector) TooLarge() bool { return len(c.rows.groups) > MaxGroups }
 
 // AddressesOmitted reports whether AccessQuery.EveryAddress exceeded its limit. Call it after Rows.
 func (c *Collector) AddressesOmitted() bool { return c.rows.overflowed }

@@ -36,6 +36,9 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 	if err != nil {
 		return err
 	}
+	if collector.TooLarge() {
+		return fmt.Errorf("the answer has more than %d rows; narrow the search with a name, --namespace, --by, --operation, --since or --until", MaxGroups)
+	}
 	s.setCoverage(covered)
 	return errors.Join(s.printAccess(q, collector, covered.Summary), covered.Incomplete)
 }
