@@ -44,7 +44,8 @@ func newList(c *connection) *cobra.Command {
 changed it.
 
 --older-than leaves out revoked and never-issued passwords. It always lists a
-password of unknown age: one that was migrated or written directly.
+password of unknown age: one that was migrated or written directly. It warns of
+AccountSets that are not ready, because a login without a Secret is not listed.
 
 --all-namespaces uses the cluster-wide list if you have that permission.
 Otherwise it lists each namespace you can see, and reports skipped namespaces on
@@ -84,7 +85,7 @@ standard error.`,
 	flags.Var(&l.olderThan, "older-than", "List only passwords older than this, such as 90d, or of unknown age.")
 	flags.StringVar(&l.by, "by", "", "List only passwords that this user changed last, as themselves, as an impersonator or while impersonated.")
 	flags.StringVar(&l.sortBy, "sort-by", "", "Sort by age (oldest first), name or user.")
-	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace could not be checked.")
+	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace or AccountSet could not be checked.")
 	_ = cmd.RegisterFlagCompletionFunc("sort-by", cobra.FixedCompletions(sortKeys, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(listFormats, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -117,6 +118,11 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		pages = []page{{namespace: c.namespace}}
 		pages[0].body, err = c.list(ctx, c.namespace, l.selector, accept)
 	}
+	var unready int
+	if err == nil && l.olderThan.text != "" {
+		selector, _ := labels.Parse(l.selector) // it was validated
+		unready, err = c.unreadyAccountSets(ctx, t, pages, selector)
+	}
 	var listed []*v1alpha1.Credential
 	if err == nil && (l.selection != selection{} || l.exitCode || l.output == "csv") {
 		pages, listed, err = l.apply(t, pages, accept == acceptTable)
@@ -141,6 +147,8 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		return &failure{err: fmt.Errorf("credentials listed: %d", len(listed)), code: exitListed}
 	case skipped > 0:
 		return &failure{err: fmt.Errorf("namespaces that could not be checked: %d", skipped), code: exitRefused}
+	case unready > 0:
+		return &failure{err: fmt.Errorf("AccountSets whose logins could not all be checked: %d", unready), code: exitRefused}
 	}
 	return nil
 }

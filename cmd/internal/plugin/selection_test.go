@@ -89,6 +89,21 @@ func TestListSelection(t *testing.T) {
 			assert.Equal(t, exitUsage, run(t, flags).code, flags)
 		}
 	})
+	t.Run("a login without a Secret does not pass", func(t *testing.T) {
+		const overdue = "--older-than 36500d --by nobody --exit-code"
+		sets := func(ready string) {
+			s.answers["GET /apis/mintlog.github.io/v1alpha1/namespaces/tenant-acme/accountsets"] = sends(200,
+				`{"items": [{"metadata": {"name": "orders"}, "status": {"conditions": [{"type": "Ready", "status": "`+ready+`", "message": "mint orders.blue"}]}}]}`)
+		}
+		sets("False")
+		r := run(t, overdue)
+		assert.Equal(t, exitRefused, r.code)
+		assert.Contains(t, r.err, "mint orders.blue")
+		assert.Equal(t, exitRefused, run(t, overdue+" -l team=shop").code)
+		assert.Equal(t, exitOK, run(t, overdue+" -l apps.cozystack.io/application.name=cache").code)
+		sets("True")
+		assert.Equal(t, exitOK, run(t, overdue).code)
+	})
 	t.Run("a forbidden namespace does not pass", func(t *testing.T) {
 		forbidden := refuses(apierrors.NewForbidden(v1alpha1.Resource("credentials"), "", errors.New("no")))
 		s.answers["GET "+strings.Replace(collection, "tenant-acme", "other", 1)] = forbidden
