@@ -10,23 +10,24 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// RequestsBy calls handle with the events since start that show what a user may know: the requests for Secrets, pods and
-// ServiceAccounts whose username, person or token ID contains text, everyone's mints, revokes and Secret writes, and the
+// RequestsBy calls handle with the events since start that show what a user may know: the requests whose username, person,
+// ARN or token ID contains text in any letter case, everyone's Secret writes and requests for one credential, and the
 // oldest and newest read of any Secret. They come unordered, with duplicates, and unverified.
 func (a *Archive) RequestsBy(ctx context.Context, start time.Time, text string, handle func(event.Event)) (found SecretRows, err error) {
-	fields := []string{fieldUser, fieldEffective, "user_extra.authentication.kubernetes.io/credential-id"}
+	fields := []string{fieldUser, fieldEffective, "user_extra.authentication.kubernetes.io/credential-id", "user_extra.arn", "user_extra.canonicalArn"}
 	for _, key := range attribution.PersonKeys() {
 		fields = append(fields, "user_extra."+key, "impersonatedUser.extra."+key)
 	}
 	for i, field := range fields {
-		fields[i] = quote(field) + ":~" + quote(regexp.QuoteMeta(text))
+		fields[i] = quote(field) + ":~" + quote("(?i)"+regexp.QuoteMeta(text))
 	}
 	secrets := exactly(fieldResource, "secrets")
 	const withoutBodies = " | delete requestObject*, responseObject*"
 	reads := secrets + ` verb:in("get","list") | sort by (_time)`
 	for _, query := range []string{
-		"((" + quote(fieldResource) + `:in("secrets","pods","serviceaccounts") (` + strings.Join(fields, " or ") + ")) or (" +
-			secrets + " verb:in(create,update,patch,delete,deletecollection)) or " + Query{}.filter() + ")",
+		"((" + quote(fieldResource) + ":* (" + strings.Join(fields, " or ") + ")) or (" +
+			secrets + " verb:in(create,update,patch,delete,deletecollection)) or (" +
+			exactly(fieldResource, event.Resource) + " verb:=get) or " + Query{}.filter() + ")",
 		reads + " limit 1",
 		reads + " desc limit 1",
 	} {

@@ -22,6 +22,9 @@ const DedottedDecisionAnnotation = "authorization_k8s_io/decision"
 // ReasonAnnotation holds the authorizer's explanation of its decision.
 const ReasonAnnotation = "authorization.k8s.io/reason"
 
+// IssuedCredentialAnnotation holds the ID of the token that a TokenRequest returned, from Kubernetes 1.30.
+const IssuedCredentialAnnotation = "authentication.kubernetes.io/issued-credential-id"
+
 // Decision returns the authorizer's decision, or "" if the event has none.
 func (e *Event) Decision() string {
 	return cmp.Or(e.Annotations[DecisionAnnotation], e.Annotations[DedottedDecisionAnnotation])
@@ -30,7 +33,7 @@ func (e *Event) Decision() string {
 // KeepsAnnotation reports whether an audit annotation is stored with the event. Others may quote object contents.
 func KeepsAnnotation(key string) bool {
 	switch key {
-	case DecisionAnnotation, DedottedDecisionAnnotation, ReasonAnnotation,
+	case DecisionAnnotation, DedottedDecisionAnnotation, ReasonAnnotation, IssuedCredentialAnnotation,
 		PasswordUnchangedAnnotation, PasswordWrittenAnnotation, MigrationAnnotation, DryRunAnnotation:
 		return true
 	}

@@ -74,6 +74,7 @@ var scenarios = []scenario{
 	{"scan", "an audit log in which one line in 10,000 is relevant, read from a file", (*bencher).scan},
 	{"decode", "an audit log in which every line is relevant", (*bencher).decode},
 	{"wholog", "who accessed a Secret, from 500,000 events, compared with ripgrep, DuckDB and jq", (*bencher).whoLog},
+	{"exposure", "what one user holds, from 500,000 events and among a million Secrets, compared with DuckDB", (*bencher).exposure},
 	{"publish", "the same, published durably", (*bencher).publish},
 	{"webhook", "kube-apiserver's audit webhook at its full rate, for a minute", (*bencher).webhook},
 	{"applications", "10,000 applications of three accounts each, in 500 namespaces", (*bencher).applications},

@@ -60,7 +60,7 @@ func TestOffboardingAndAuditGuides(t *testing.T) {
 				printed, code, err := terminal.run(exposure)
 				require.NoError(t, err)
 				require.Equal(t, 1, code)
-				require.Contains(t, printed, "2 items left to rotate")
+				require.Contains(t, printed, "3 items left to rotate")
 				_, rest, _ := strings.Cut(printed, "To rotate the passwords:\n")
 				command, _, _ := strings.Cut(rest, "\n")
 				run(t, "%s > output", command)

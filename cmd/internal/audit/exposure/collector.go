@@ -1,41 +1,18 @@
 // Package exposure works out which passwords and Secrets a user or token may still hold. If the evidence allows both
-// answers, it lists the item.
+// answers, it lists the item: an all-clear needs an identity that was found, and only requests that are known to be harmless.
+//
+// Memory follows the subject's rows. What others did to Secrets waits in a temporary file until those rows are known.
 package exposure
 
 import (
-	"regexp"
+	"cmp"
 	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
-	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
-
-// A Subject is a user, or the start of the ID of a token or certificate.
-type Subject struct {
-	User  string `json:"user,omitempty"`
-	Token string `json:"token,omitempty"`
-}
-
-func (s Subject) sent(e *event.Event) bool {
-	return s.is(attribution.ActorOf(e)) || s.Token != "" && attribution.HasToken(e, s.Token)
-}
-
-func (s Subject) is(a attribution.Actor) bool { return s.User != "" && cli.IsUser(a, s.User) }
-
-var alphanumeric = regexp.MustCompile(`[A-Za-z0-9]+`)
-
-// Word returns a text that each of the subject's events contains, however it is encoded. It may be empty.
-func (s Subject) Word() (longest string) {
-	for _, word := range alphanumeric.FindAllString(s.User+s.Token, -1) {
-		if len(word) >= len(longest) {
-			longest = word
-		}
-	}
-	return longest
-}
 
 // An object is a row's identity. A Secret without a name stands for all of its namespace, or of the cluster.
 type object struct {
@@ -47,12 +24,24 @@ type object struct {
 type sight struct {
 	access    string
 	at, until time.Time
+	first     time.Time // of the earliest access
+	reason    string    // of a known route
+	secret    string    // the name in the request
 }
 
-// A write is the latest successful write or deletion of a Secret.
-type write struct {
-	at time.Time
-	by string
+// merge prefers a known route, and then the access that ended last.
+func (s sight) merge(other sight) sight {
+	if s.access == "" {
+		return other
+	}
+	order := cmp.Or(cmp.Compare(min(len(other.reason), 1), min(len(s.reason), 1)), other.until.Compare(s.until), other.at.Compare(s.at))
+	if order > 0 {
+		s, other = other, s
+	}
+	if other.first.Before(s.first) {
+		s.first = other.first
+	}
+	return s
 }
 
 // stillOpen ends a request whose final event is missing. Such a watch may deliver every later value.
@@ -60,96 +49,110 @@ var stillOpen = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // A Collector is the audit.Collector of what a subject has seen, and of what has changed since.
 type Collector struct {
-	subject  Subject
-	since    time.Time
-	hasEvent bool            // of the subject
-	aliases  map[string]bool // usernames that the subject may share with others
-	hasReads bool            // gets or lists of any Secret, by anyone
+	subject      Subject
+	since, until time.Time
+	identity     identity
+	aliases      map[string]bool // usernames that the subject may share with others
+	tokens       issuedTokens
+	repeating    bool // everyone's events have been noted
 
-	seen, maybeSeen  map[object]sight
-	written, deleted map[object]write
-	accountEvents    []event.Event
+	seen, maybeSeen map[object]sight
+	contexts        map[object]*Context
+
+	hasReads      bool // gets or lists of any Secret, by anyone
+	everyone      histories
+	switches      switchCalls
+	accountEvents []event.Event
+
+	// Rows sets these.
+	histories map[object]history
+	targets   map[object]*target
 }
 
-// NewCollector returns a Collector that ignores reads and indirect routes that ended before since.
-func NewCollector(subject Subject, since time.Time) *Collector {
+// NewCollector returns a Collector of the subject's reads and indirect routes in a period. A zero bound is open.
+func NewCollector(subject Subject, since, until time.Time) *Collector {
 	return &Collector{
-		subject: subject, since: since, aliases: map[string]bool{},
-		seen: map[object]sight{}, maybeSeen: map[object]sight{}, written: map[object]write{}, deleted: map[object]write{},
+		subject: subject, since: since, until: until, identity: newIdentity(), aliases: map[string]bool{},
+		tokens: issuedTokens{followed: map[string]bool{}, pending: map[string]string{}},
+		seen:   map[object]sight{}, maybeSeen: map[object]sight{}, contexts: map[object]*Context{},
+		everyone: histories{recent: map[object]history{}}, histories: map[object]history{},
+		switches: switchCalls{writes: map[object][]call{}, gets: map[client][]call{}, mints: map[client][]call{}},
 	}
 }
 
-// Observe notes everyone's changes, and selects the subject's requests that can lead to a Secret.
+// Close removes the temporary files.
+func (c *Collector) Close() {
+	if c.everyone.spooled.close(); c.tokens.deferred != nil {
+		c.tokens.deferred.close()
+	}
+}
+
+// sent reports whether a request is the subject's, or has a token that the subject issued.
+func (c *Collector) sent(e *event.Event) bool {
+	return c.subject.sent(e) || len(c.tokens.followed) > 0 && c.tokens.followed[tokenOf(e)]
+}
+
+// Observe notes everyone's changes, and selects the subject's requests that are not harmless.
 func (c *Collector) Observe(e *event.Event) bool {
+	if !c.repeating {
+		c.noteEveryone(e)
+	}
+	actor := attribution.ActorOf(e)
+	if !c.sent(e) {
+		c.identity.compare(c.subject, append(iamNames(e), actor.User, actor.ActingAs, actor.Person)...)
+		if !c.repeating {
+			c.tokens.postpone(e)
+		}
+		return false
+	}
+	c.identity.found = true
+	c.addAlias(actor)
+	c.tokens.add(e)
+	return !isHarmless(e)
+}
+
+func (c *Collector) noteEveryone(e *event.Event) {
 	if attribution.Relevant(e) {
 		c.accountEvents = append(c.accountEvents, *e)
 	}
 	c.hasReads = c.hasReads || audit.IsGetOrListOfSecrets(e)
-	isSecret := e.ObjectRef.APIGroup == "" && e.ObjectRef.Resource == "secrets"
-	if isSecret {
-		c.addWrite(e)
-	}
-	if !c.subject.sent(e) {
-		return false
-	}
-	c.hasEvent = true
-	c.addAlias(attribution.ActorOf(e))
-	_, route := routeOf(e)
-	return isSecret || route != ""
-}
-
-// Add takes a request of the subject.
-func (c *Collector) Add(r *audit.Request) {
-	e := &r.Event
-	switch {
-	case r.Finished():
-		c.addSight(e, e.StageTimestamp)
-	case e.Verb == "watch":
-		c.addSight(e, stillOpen)
-	default:
-		c.addSight(e, e.StageTimestamp.Add(attribution.CommitAfter))
-	}
+	c.everyone.add(e)
+	c.switches.add(e)
 }
 
 // addAlias records the username behind a token or a person's name, because histories have only usernames.
 func (c *Collector) addAlias(a attribution.Actor) {
 	switch {
 	case c.subject.is(attribution.Actor{User: a.User, ActingAs: a.ActingAs}):
-	case c.subject.User != "" && strings.HasPrefix(a.PersonSource, "impersonatedUser"):
+	case c.subject.is(a) && strings.HasPrefix(a.PersonSource, "impersonatedUser"):
 		c.aliases[a.ActingAs] = true
 	default:
 		c.aliases[a.User] = true
 	}
 }
 
-func (c *Collector) addWrite(e *event.Event) {
-	at := e.RequestReceivedTimestamp
-	if attribution.OutcomeOf(e) != attribution.Succeeded || audit.AccessOf(e) != audit.Write {
-		return
+// Add takes a request of the subject.
+func (c *Collector) Add(r *audit.Request) {
+	e := &r.Event
+	s := sight{at: e.RequestReceivedTimestamp, first: e.RequestReceivedTimestamp, until: e.StageTimestamp}
+	switch {
+	case r.Finished():
+	case e.Verb == "watch":
+		s.until = stillOpen
+	default:
+		s.until = s.until.Add(attribution.CommitAfter)
 	}
-	writes, key := c.written, object{Secret, e.ObjectRef.Namespace, e.ObjectRef.Name}
-	if strings.HasPrefix(e.Verb, "delete") {
-		writes = c.deleted
+	switch {
+	case audit.IsSecretRequest(e):
+		c.addSecretRequest(e, s)
+	case wasRefused(e):
+	case isMintOrRevoke(e): // these count at any time, and passwords decides about them
+		c.addContext(object{Password, e.ObjectRef.Namespace, e.ObjectRef.Name}, e)
+	default:
+		route := routeOf(e)
+		s.access, s.reason = route.access, route.reason
+		c.addSight(c.maybeSeen, route.object, s, e)
 	}
-	if at.After(writes[key].at) {
-		writes[key] = write{at, e.User.Username}
-	}
-}
-
-// routeOf returns how a request can lead to Secrets without reading one, or "".
-func routeOf(e *event.Event) (Kind, string) {
-	switch o := e.ObjectRef; {
-	case o.APIGroup != "":
-	case o.Resource == "pods" && (o.Subresource == "exec" || o.Subresource == "attach"):
-		return Pod, o.Subresource
-	case o.Resource == "pods" && o.Subresource == "ephemeralcontainers" && e.Verb != "get":
-		return Pod, "debugged"
-	case o.Resource == "pods" && o.Subresource == "" && e.Verb == "create" && !e.DryRun():
-		return Pod, "created"
-	case o.Resource == "serviceaccounts" && o.Subresource == "token":
-		return ServiceAccount, "token"
-	}
-	return "", ""
 }
 
 // accessName returns Row.Access for a Secret request. A write returns the value, and a dry run or a deletion can.
@@ -167,22 +170,34 @@ func accessName(verb string, access audit.Access) string {
 	return "wrote"
 }
 
-func (c *Collector) addSight(e *event.Event, until time.Time) {
-	sights, key := c.maybeSeen, object{Secret, e.ObjectRef.Namespace, e.ObjectRef.Name}
-	access := audit.AccessOf(e)
-	s := sight{accessName(e.Verb, access), e.RequestReceivedTimestamp, until}
+func (c *Collector) addSecretRequest(e *event.Event, s sight) {
+	access, key := audit.AccessOf(e), secretsOf(e)
+	s.access, s.secret = accessName(e.Verb, access), strings.Clone(e.ObjectRef.Name)
+	readsRelease := key.kind == helmRelease && key.name != "" && isRead(e)
 	switch {
 	case access == "":
-		// The code of an exec is 101, which Outcome takes for a refusal if a log shipper has dropped the decision.
-		if key.kind, s.access = routeOf(e); s.access == "" || e.ResponseStatus != nil && e.ResponseStatus.Code/100 == 4 {
-			return
-		}
-	case e.Verb == "create" && key.name == "":
-		key.kind = GeneratedSecret
-	case access == audit.Read, access == audit.Write && s.access == "wrote":
-		sights = c.seen
+	case access == audit.Read, access == audit.Write && s.access == "wrote", readsRelease:
+		c.addSight(c.seen, key, s, e)
+	default:
+		c.addSight(c.maybeSeen, key, s, e)
 	}
-	if last := sights[key]; !until.Before(c.since) && (until.After(last.until) || until.Equal(last.until) && s.at.After(last.at)) {
-		sights[key] = s
+}
+
+func (c *Collector) addSight(sights map[object]sight, key object, s sight, e *event.Event) {
+	if s.until.Before(c.since) {
+		return
 	}
+	if !c.until.IsZero() && !s.at.Before(c.until) {
+		sights, key = c.maybeSeen, object{kind: User, name: cmp.Or(c.subject.User, c.subject.Token)}
+		s.access, s.reason = "active", "has requests after --until"
+	}
+	sights[key] = sights[key].merge(s)
+	c.addContext(key, e)
+}
+
+func (c *Collector) addContext(key object, e *event.Event) {
+	if c.contexts[key] == nil {
+		c.contexts[key] = &Context{}
+	}
+	c.contexts[key].add(e)
 }

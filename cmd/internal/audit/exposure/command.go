@@ -22,17 +22,17 @@ import (
 type Search struct {
 	*Collector
 	Report
-	Logs       []string
-	Namespace  string
-	Since, Now time.Time
-	Accounts   []*audit.Account
-	Own        attribution.Identities // replaced by --own-user
+	Logs              []string
+	Namespace         string
+	Since, Until, Now time.Time
+	Accounts          []*audit.Account
+	Own               attribution.Identities // replaced by --own-user
 
-	command    *cobra.Command
-	output     string
-	exitCode   bool
-	ownUsers   []string
-	incomplete error // a log file is damaged
+	command          *cobra.Command
+	output           string
+	exitCode, strict bool
+	ownUsers         []string
+	incomplete       error // a log file is damaged
 }
 
 const (
@@ -49,18 +49,19 @@ func Command(cluster audit.Cluster) *cobra.Command {
 		program, sources = "mintlog-audit", offlineSources
 	}
 	s := &Search{output: "table", Own: attribution.InNamespace(audit.DefaultNamespace)}
-	var since cli.TimeFlag
+	var since, until cli.TimeFlag
 	s.command = &cobra.Command{
 		Use:   "exposure USER | --token ID",
 		Short: "List the passwords and Secrets that a user or token may still hold",
 		Long: `exposure lists what to rotate when a user leaves or a token leaks. It changes
-nothing. Requests count if USER sent them or was impersonated in them.
+nothing. Requests count if USER sent them, was impersonated in them, or issued
+their token. Write a ServiceAccount as NAMESPACE/NAME.
 
-ROTATE has passwords that are still in use and Secrets that nobody has written
-since. CHECK has Secrets that were written or deleted since, lists, passwords
-whose holder is unknown, and indirect routes: exec, attach, pod creation and
-ServiceAccount tokens. A line that starts with "Not covered:" names a source or
-a period that could not be searched.
+ROTATE has passwords that are still in use, and Secrets that show no sign of a
+new value. CHECK has Secrets that were written or deleted since, lists, passwords
+whose holder is unknown, similar names, and every other write or connection
+that is not known to be harmless. A line that starts with "Not covered:" names a
+source or a period that could not be searched, or a USER that was not found.
 
 ` + sources,
 		Example: strings.ReplaceAll(`  PROGRAM exposure jane --log /var/log/kubernetes/
@@ -72,11 +73,11 @@ a period that could not be searched.
 			return cli.Unless(len(names) == 0 && s.Token != "" || s.User != "" && s.Token == "", "specify either one user or --token")
 		},
 		RunE: func(c *cobra.Command, _ []string) error {
-			s.Now = time.Now()
-			if s.Since = since.Time(s.Now); s.Since.After(s.Now) {
-				return errors.New("--since must not be in the future")
+			if err := s.setPeriod(since, until); err != nil {
+				return err
 			}
-			s.Collector, s.Coverage.From = NewCollector(s.Subject, s.Since), s.Since
+			s.Collector = NewCollector(s.inNamespace(s.Namespace), s.Since, s.Until)
+			defer s.Close()
 			if err := s.readSources(c.Context(), cluster); err != nil {
 				return err
 			}
@@ -87,15 +88,29 @@ a period that could not be searched.
 	flags.Var(cli.Text{Value: &s.Token, Check: cli.NotEmpty}, "token", "instead of a user, the token or certificate whose ID starts with this")
 	flags.StringArrayVar(&s.Logs, "log", nil, "read this audit log file, glob or directory (- for stdin); repeatable")
 	flags.Var(&since, "since", "ignore earlier reads, such as 30d or 2026-03-01; default: search all that the source has")
+	flags.Var(&until, "until", "end of the period that the logs must cover; later reads become one CHECK row; default: now")
 	flags.VarP(cli.Text{Value: &s.Namespace, Check: cli.NotEmpty}, "namespace", "n", "only this namespace; default: all")
-	flags.VarP(cli.Text{Value: &s.output, Check: cli.OneOf("table", "json", "csv")}, "output", "o", "output format: table, json or csv")
-	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, or if a source or period is not covered")
+	flags.VarP(cli.Text{Value: &s.output, Check: cli.OneOf("table", "wide", "json", "csv")}, "output", "o", "output format: table, wide, json or csv")
+	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, if a source or period is not covered, or if the user is not found")
+	flags.BoolVar(&s.strict, "strict", false, "like --exit-code, but also exit 1 if there is a CHECK row")
 	flags.StringSliceVar(&s.ownUsers, "own-user", nil, "usernames of mintlog's components; default: all ServiceAccounts in mintlog's namespace")
 	if cluster != nil {
 		cluster.Bind(flags)
 	}
 	logfile.BindCluster(flags)
 	return s.command
+}
+
+func (s *Search) setPeriod(since, until cli.TimeFlag) (err error) {
+	s.Now = time.Now()
+	if s.Since, s.Until, err = cli.Between(since, until, s.Now); err != nil {
+		return err
+	}
+	if s.Until.After(s.Now) {
+		s.Until = s.Now
+	}
+	s.Coverage.From, s.Coverage.Until = s.Since, s.Until
+	return cli.Unless(!s.Since.After(s.Now), "--since must not be in the future")
 }
 
 func (s *Search) finishReport() error {
@@ -110,32 +125,56 @@ func (s *Search) finishReport() error {
 		rows[i].Command = s.rotation(&rows[i])
 	}
 	switch {
-	case !s.hasEvent && s.Token != "":
+	case !s.identity.found && s.Token != "":
 		s.exclude(audit.NotChecked("passwords that were minted with this token are unknown", errors.New("no request with it was found, so its user is unknown")))
-	case !s.hasEvent && replaced == 0 && !slices.ContainsFunc(rows, func(r Row) bool { return r.Action == Rotate }):
-		s.Notes = append(s.Notes, "Found no request by "+printable.Word(s.User)+". Check that this is the name in the audit log.")
+	case !s.identity.found:
+		s.exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "no request or history has the name " + printable.Word(s.User), Remedy: s.identity.advice()})
 	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}
 	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()
 	s.Coverage.Missing = append([]coverage.Span{}, s.Coverage.Missing...) // an array in JSON, even if it is empty
-	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete,
-		cli.Unless(!s.exitCode || s.toRotate() == 0, "--exit-code: "+cli.Quantity(int64(s.toRotate()), "item")+" left to rotate"),
-		cli.Unless(!s.exitCode || s.Complete, "--exit-code: the search is incomplete"))
+	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete, s.enforce())
+}
+
+// enforce applies --exit-code and --strict.
+func (s *Search) enforce() error {
+	flag := "--exit-code: "
+	if s.strict {
+		flag = "--strict: "
+	} else if !s.exitCode {
+		return nil
+	}
+	toCheck := len(s.Report.Rows) - s.toRotate()
+	return errors.Join(
+		cli.Unless(s.toRotate() == 0, flag+cli.Quantity(int64(s.toRotate()), "item")+" left to rotate"),
+		cli.Unless(!s.strict || toCheck == 0, flag+cli.Quantity(int64(toCheck), "item")+" left to check"),
+		cli.Unless(s.Complete, flag+"the search is incomplete"))
 }
 
 // rotation returns the command that ends a password's exposure.
 func (s *Search) rotation(r *Row) string {
-	if r.Kind != Password || r.State == Deleted || r.Namespace == "" || strings.HasPrefix(r.Name, "-") { // a client chooses the name in its request
+	var words []string
+	switch {
+	case r.Kind != Password, r.State == Deleted, r.Namespace == "":
+		return ""
+	case r.State == NotApplied:
+		words = []string{"wait", r.Name, "-n", r.Namespace}
+	case r.target != nil: // a mint would lock out the clients of the Secret
+		other := "OTHER_LOGIN"
+		if i := slices.Index(r.target.logins, r.Name); len(r.target.logins) == 2 {
+			other = r.target.logins[1-i]
+		}
+		words = []string{"switch", min(r.Name, other), max(r.Name, other), "--to-secret", r.target.name, "-n", r.Namespace, "--leaked", r.Name}
+	case r.ID != "":
+		words = []string{"mint", r.Name, "-n", r.Namespace, "--if-id", r.ID}
+	default:
+		words = []string{"mint", r.Name, "-n", r.Namespace}
+	}
+	if strings.HasPrefix(r.Name, "-") || strings.HasPrefix(words[1], "-") { // a client chooses the name in its request
 		return ""
 	}
-	words := []string{"kubectl", "credentials", "mint", r.Name, "-n", r.Namespace}
-	if r.State == NotApplied {
-		words[2] = "wait"
-	} else if r.ID != "" {
-		words = append(words, "--if-id", r.ID)
-	}
-	return cli.Suggest(s.command.Flags(), words...)
+	return cli.Suggest(s.command.Flags(), append([]string{"kubectl", "credentials"}, words...)...)
 }
 
 func (s *Search) write(out io.Writer) error {
@@ -146,5 +185,5 @@ func (s *Search) write(out io.Writer) error {
 		defer fmt.Fprint(s.command.ErrOrStderr(), s.footer())
 		return s.writeCSV(out)
 	}
-	return s.writeTable(out, s.Now.Location())
+	return table{zone: s.Now.Location(), wide: s.output == "wide"}.write(out, &s.Report)
 }

@@ -91,9 +91,9 @@ shop +orders.blue +minted 2026-03-01 09:00 +still current
 shop +orders.green +minted 2026-03-01 08:00 +replaced, but not applied yet
 shop +secret/stripe-key +read 2026-03-01 06:00 +not written since
 CHECK
-<all> +all Secrets +listed 2026-03-01 03:00
+<all> +all Secrets +listed 2026-03-01 03:00 +shop/smtp, shop/stripe-key; there may be more
 billing +secret/<generated> +wrote 2026-03-01 05:00
-billing +pod/<generated> +created 2026-03-01 04:00
+billing +pod/<generated> +created 2026-03-01 04:00 +reaches the pod's Secrets
 shop +orders.broken +written +holder unknown
 shop +secret/smtp +read 2026-03-01 01:00 +written 2026-03-01 02:00 by "=cmd\\x1b\[2J"
 To rotate the passwords:
@@ -137,7 +137,7 @@ shop +--as=root +minted .*
 shop +secret/smtp +watched 2026-03-01 01:00 +written 2026-03-01 02:00 by ops
 CHECK
 <all> +secret/tls +listed 2026-03-01 04:00
-shop +pod/web +exec 2026-03-01 01:00
+shop +pod/web +exec 2026-03-01 01:00 +reaches the pod's Secrets
 shop +secret/quoted +read 2026-03-01 05:00 +not written since
 Covered`, out)
 	})
@@ -151,11 +151,6 @@ Covered`, out)
 		require.NoError(t, err)
 		assert.Regexp(t, `pod/web +exec .*\n.*secret/smtp .* by ops`, out)
 	})
-	t.Run("an unknown user is pointed out", func(t *testing.T) {
-		out, err := run(log, nil, "jnae", "--exit-code")
-		require.NoError(t, err)
-		assert.Contains(t, out, "Found no request by jnae")
-	})
 	for name, incomplete := range map[string]string{
 		"a log without reads": logOf(t, newEvent(ops, at(1), "update", secretRef("shop", "smtp"), 200)),
 		"a truncated line":    logOf(t, newEvent(ops, at(1), "get", secretRef("shop", "smtp"), 200)) + log[:strings.Index(log, "responseStatus")] + "\n",
@@ -167,7 +162,7 @@ Covered`, out)
 		})
 	}
 	t.Run("bad arguments", func(t *testing.T) {
-		for _, arguments := range [][]string{{}, {""}, {"jane", "ops"}, {"jane", "--token=1"}, {"--token="}, {"jane", "-o=yaml"}, {"jane", "--since=2200-01-01"}} {
+		for _, arguments := range [][]string{{}, {""}, {"jane", "ops"}, {"jane", "--token=1"}, {"--token="}, {"jane", "-o=yaml"}, {"jane", "--since=2200-01-01"}, {"jane", "--since=1d", "--until=2d"}} {
 			out, err := run(log, nil, arguments...)
 			assert.Error(t, err, "%q", arguments)
 			assert.Empty(t, out)

@@ -18,6 +18,8 @@ type password struct {
 	*Collector
 	key     object
 	account *audit.Account // nil if the view lacks it
+	target  *target        // nil unless a switch rotates it
+	held    []heldLogin
 
 	// These are changes from the log, newest first.
 	mints, myMints, myWrites []*attribution.Change
@@ -43,6 +45,7 @@ func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identit
 			}
 		}
 	}
+	c.addLogins(get)
 	// Without a time, the join never concludes from a missing commit that a request failed. The log may lack the commit.
 	return all, change.Changes(c.accountEvents, change.Query{}, own, attribution.JoinOptions{}, func(change *attribution.Change) error {
 		if namespace, name := change.Event.Account(); change.Effect != attribution.EffectRefused && change.Effect != attribution.EffectDryRun && name != "" {
@@ -53,7 +56,7 @@ func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identit
 }
 
 func (p *password) addChange(c *attribution.Change) {
-	kind, mine := c.Class.Kind(), p.subject.sent(&c.Event)
+	kind, mine := c.Class.Kind(), p.sent(&c.Event)
 	direct := kind == attribution.KindForeignWrite || kind == attribution.KindMigrate
 	switch {
 	case kind == attribution.KindMint:
@@ -82,6 +85,10 @@ func (p *password) addTo(found result) (replaced int) {
 	} else {
 		replaced = max(replaced, p.addFromView(found))
 	}
+	for _, h := range p.held {
+		p.addHeld(found, h)
+	}
+	p.describe(found)
 	switch row := found[p.key]; {
 	case row.State == NotApplied:
 		return 0
@@ -89,6 +96,42 @@ func (p *password) addTo(found result) (replaced int) {
 		return max(replaced-1, 0)
 	}
 	return replaced
+}
+
+// addHeld lists a password from a target Secret until its login is minted or revoked.
+func (p *password) addHeld(found result, h heldLogin) {
+	row := Row{Action: h.action, Access: h.access, Time: h.at, State: NotReplaced, Reason: "was in secret/" + p.target.name}
+	replaced := p.replacement != nil && p.replacement.Event.RequestReceivedTimestamp.After(h.valid)
+	if a := p.account; a != nil {
+		row.State, row.ID = Current, a.ID
+		if len(a.Entries) > 0 {
+			stored := a.Entries[0].At
+			restored := replaced && attribution.Follows(&p.replacement.Event, stored)
+			replaced = a.NotIssued || a.Revoked || stored.After(h.valid.Add(ledger.ClockSkew)) || replaced && !restored
+		}
+		if replaced && a.NotApplied {
+			row.State, replaced = NotApplied, false
+		}
+	} else if d := p.lastDeletion(p.secret()); d.time().After(h.valid) {
+		row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Deleted, d.time(), d.By
+	}
+	if !replaced {
+		found.add(p.key, row)
+	}
+}
+
+// describe adds the requests that can have returned the password to its row.
+func (p *password) describe(found result) {
+	row, ok := found[p.key]
+	if !ok {
+		return
+	}
+	row.merge(p.contexts[p.key])
+	row.merge(p.contexts[p.secret()])
+	if row.target = p.target; len(p.held) > 0 {
+		row.merge(p.contexts[p.target.object])
+	}
+	found[p.key] = row
 }
 
 func (p *password) secret() object {
@@ -103,8 +146,8 @@ func (p *password) addFromLog(found result) {
 				return
 			}
 			row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Concurrent, r.Event.RequestReceivedTimestamp, r.Event.User.Username
-		} else if d := p.lastDeletion(p.secret()); d.at.After(c.Event.StageTimestamp) {
-			row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Deleted, d.at, d.by
+		} else if d := p.lastDeletion(p.secret()); d.time().After(c.Event.StageTimestamp) {
+			row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Deleted, d.time(), d.By
 		}
 		found.add(p.key, row)
 	}

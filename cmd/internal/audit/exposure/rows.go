@@ -29,6 +29,8 @@ const (
 	GeneratedSecret Kind = "GeneratedSecret" // created with generateName, which the log does not resolve
 	Pod             Kind = "Pod"
 	ServiceAccount  Kind = "ServiceAccount"
+	Object          Kind = "Object" // of any other resource; its name is RESOURCE.GROUP/NAME
+	User            Kind = "User"   // whose requests the report leaves out
 )
 
 // A State is what is known about the value since the access. Lists and indirect routes have none.
@@ -42,8 +44,10 @@ const (
 	HolderUnknown State = "HolderUnknown" // migrated, directly written or unattributed
 	FormatUnknown State = "FormatUnknown" // an account Secret that may hold more than a hash
 	NotWritten    State = "NotWritten"
-	Written       State = "Written" // which does not prove a new value
-	Deleted       State = "Deleted" // which does not invalidate the value
+	NotChanged    State = "NotChanged"   // written only in ways that are no sign of a new value
+	LoginUnknown  State = "LoginUnknown" // switched, but the log does not name the login that it held
+	Written       State = "Written"      // which does not prove a new value
+	Deleted       State = "Deleted"      // which does not invalidate the value
 )
 
 // A Row is one password, Secret or indirect route.
@@ -59,7 +63,15 @@ type Row struct {
 	ChangedBy string    `json:"changedBy,omitempty"` // the authenticated user
 	ID        string    `json:"id,omitempty"`        // of a password's newest operation
 	Command   string    `json:"command,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
+	Release   string    `json:"release,omitempty"` // the Helm release that the Secret stores, or allReleases
+	Secrets   []string  `json:"secrets,omitempty"` // NAMESPACE/NAME of those that existed during a list
+	Context
+
+	target *target // the Secret whose switch replaces this password
 }
+
+const allReleases = "*"
 
 // A result holds one row for each object.
 type result map[object]Row
@@ -67,7 +79,11 @@ type result map[object]Row
 // add keeps the first row of an object, unless a later one is more urgent.
 func (r result) add(key object, row Row) {
 	if old, ok := r[key]; !ok || old.Action == Check && row.Action == Rotate {
-		row.Kind, row.Namespace, row.Name = key.kind, key.namespace, key.name
+		if row.Namespace = key.namespace; key.kind == helmRelease {
+			row.Kind, row.Release = Secret, cmp.Or(key.name, allReleases)
+		} else {
+			row.Kind, row.Name = key.kind, key.name
+		}
 		r[key] = row
 	}
 }
@@ -75,8 +91,12 @@ func (r result) add(key object, row Row) {
 // Rows returns the result. accounts are those that the Credential view has; the log decides about all others. replaced
 // counts the subject's minted passwords that are no longer in use. A namespace limits both.
 func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, namespace string) (rows []Row, replaced int, err error) {
+	c.targets = c.switches.targets()
 	passwords, err := c.passwords(accounts, own)
 	if err != nil {
+		return nil, 0, err
+	}
+	if err := c.loadHistories(passwords); err != nil {
 		return nil, 0, err
 	}
 	found := result{}
@@ -85,17 +105,38 @@ func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, 
 			replaced += n
 		}
 	}
-	for key, s := range c.seen {
-		c.addObject(found, key, s, Rotate)
+	revisions := c.newestRevisions()
+	for i, sights := range []map[object]sight{c.seen, c.maybeSeen} {
+		action := []Action{Rotate, Check}[i]
+		for key, s := range sights {
+			if _, isAccount := credentialOf(key); isAccount {
+				continue
+			}
+			row := Row{Action: Check, Access: s.access, Time: s.at, Reason: s.reason}
+			switch holdsValues := key.kind == Secret || key.kind == helmRelease; {
+			case !holdsValues:
+			case key.name == "":
+				row.Secrets, row.Reason = c.listedBy(key, s, namespace), "may include Secrets that the log does not name"
+			case key.kind == helmRelease:
+				row = c.releaseRow(revisions[key], s, action)
+			case key.namespace != "":
+				row = c.secretRow(key, s, action)
+			}
+			row.merge(c.contexts[key])
+			found.add(key, row)
+		}
 	}
-	for key, s := range c.maybeSeen {
-		c.addObject(found, key, s, Check)
+	if c.identity.found {
+		for _, name := range c.identity.otherSpellings(c.subject) {
+			found.add(object{kind: User, name: name}, Row{Action: Check, Access: "active", Reason: "a similar name; run exposure for it too"})
+		}
 	}
 	maps.DeleteFunc(found, func(key object, _ Row) bool {
 		return namespace != "" && key.namespace != "" && key.namespace != namespace
 	})
 	return slices.SortedFunc(maps.Values(found), func(a, b Row) int {
-		return cmp.Or(cmp.Compare(b.Action, a.Action), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(b.Action, a.Action), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Kind, b.Kind),
+			cmp.Compare(a.Release, b.Release), cmp.Compare(a.Name, b.Name))
 	}), replaced, nil
 }
 
@@ -103,33 +144,4 @@ func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, 
 func credentialOf(key object) (object, bool) {
 	name, ok := strings.CutSuffix(key.name, event.AccountSecretSuffix)
 	return object{Password, key.namespace, name}, ok && name != "" && key.kind == Secret
-}
-
-// addObject adds the row of anything but a password. The action applies to a Secret that has not changed since.
-func (c *Collector) addObject(found result, key object, s sight, action Action) {
-	if _, isAccount := credentialOf(key); isAccount {
-		return
-	}
-	row := Row{Action: Check, Access: s.access, Time: s.at}
-	if key.kind == Secret && key.name != "" && key.namespace != "" {
-		last, state := c.lastDeletion(key), Deleted
-		if w := c.written[key]; w.at.After(last.at) {
-			last, state = w, Written
-		}
-		if row.State = NotWritten; last.at.After(s.at) || state == Deleted && last.at.Equal(s.at) {
-			row.State, row.ChangedAt, row.ChangedBy = state, last.at, last.by
-		}
-		if !last.at.After(s.until) { // a watch also delivers the writes before its end
-			row.Action = action
-		}
-	}
-	found.add(key, row)
-}
-
-func (c *Collector) lastDeletion(secret object) write {
-	named, all := c.deleted[secret], c.deleted[object{Secret, secret.namespace, ""}]
-	if all.at.After(named.at) {
-		return all
-	}
-	return named
 }

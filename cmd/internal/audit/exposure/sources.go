@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
@@ -12,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -29,8 +32,13 @@ func (s *Search) readSources(ctx context.Context, cluster audit.Cluster) error {
 	return cli.Unless(len(s.Logs) > 0, "--log is required")
 }
 
+// readRequests searches a source for the subject, and then for the tokens that it issued.
 func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
-	covered, err := source.Requests(ctx, audit.RequestQuery{Start: s.Since, Now: s.Now, Sender: s.Word(), NeedsReads: true}, s.Collector)
+	query := audit.RequestQuery{Start: s.Since, End: s.Until, Now: s.Now, Sender: s.subject.Word(), NeedsReads: true}
+	if s.tokens.deferred != nil {
+		query.Sender = ""
+	}
+	covered, err := source.Requests(ctx, query, s.Collector)
 	if err != nil {
 		return err
 	}
@@ -39,17 +47,44 @@ func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
 		s.Notes = append(s.Notes, covered.Summary)
 	}
 	s.incomplete = covered.Incomplete
-	return nil
+	return s.followTokens(func(text string) error {
+		query.Sender = text
+		covered, err := source.Requests(ctx, query, s.Collector)
+		s.exclude(covered.Missing...)
+		s.incomplete = cmp.Or(s.incomplete, covered.Incomplete)
+		return err
+	})
+}
+
+// canReadAgain is false for standard input and other pipes.
+func canReadAgain(paths []string) bool {
+	inputs, _ := logfile.Expand(paths) // the search reports the error
+	return !slices.ContainsFunc(inputs, func(input logfile.Input) bool {
+		info, err := os.Stat(input.Path)
+		return input.Path == logfile.Stdin || err == nil && !info.Mode().IsRegular()
+	})
 }
 
 func (s *Search) readLogs(ctx context.Context) error {
 	progress := s.command.ErrOrStderr()
 	files := &logfile.Source{
 		Paths: s.Logs, Cluster: logfile.Cluster(s.command.Flags()), Stdin: s.command.InOrStdin(), Progress: progress,
-		Warn: func(format string, a ...any) { fmt.Fprintf(progress, format+"\n", a...) },
+		Warn: func(format string, a ...any) {
+			if !s.repeating {
+				fmt.Fprintf(progress, format+"\n", a...)
+			}
+		},
+	}
+	if !canReadAgain(s.Logs) {
+		s.tokens.deferred = &spool[event.Event]{}
 	}
 	if err := s.readRequests(ctx, files); err != nil {
 		return err
+	}
+	if !s.identity.found && s.User != "" && s.tokens.deferred == nil { // the search skipped most lines, and their names
+		if _, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now}, s.Collector); err != nil {
+			return err
+		}
 	}
 	if clusters := files.Logs.Clusters; len(clusters) > 1 { // a write in one would seem to replace a value in another
 		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(clusters, ", "))
@@ -101,6 +136,7 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 		s.exclude(audit.NotChecked("the Credential view omits some namespaces", errors.New(strings.Join(omitted, "; "))))
 	}
 	for _, a := range accounts {
+		s.noteNames(a)
 		if h := a.Entries; len(h) > 0 && h[0].Operation == ledger.Mint && h[0].Pending {
 			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
@@ -108,6 +144,21 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 	s.Accounts = accounts
 	s.Notes = append(s.Notes, fmt.Sprintf("Accounts checked in the Credential view: %d.", len(accounts)))
 	return nil
+}
+
+// noteNames looks for the subject in an account's history.
+func (s *Search) noteNames(a *audit.Account) {
+	actors := slices.Clone(a.Writers)
+	for _, entry := range a.Entries {
+		actors = append(actors, attribution.Actor{User: entry.ImpersonatedBy, ActingAs: entry.By})
+	}
+	for _, actor := range actors {
+		if s.subject.is(actor) {
+			s.identity.found = true
+		} else if !s.aliases[actor.User] && !s.aliases[actor.ActingAs] {
+			s.identity.compare(s.subject, actor.User, actor.ActingAs)
+		}
+	}
 }
 
 // exclude records what a source cannot speak for.

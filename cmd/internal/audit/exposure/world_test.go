@@ -72,15 +72,21 @@ type world struct {
 	accounts  map[object]*modelAccount
 	watches   []modelWatch
 	routes    map[object]bool
+	targets   map[string]*modelTarget // by namespace
+	issued    []sender                // ServiceAccount tokens
+	footholds map[[2]string]bool      // by namespace and name
+	elsewhere []event.Event           // of another cluster
 }
 
 func newWorld(seed uint64, isSubject func(sender) bool) *world {
 	w := &world{
 		Rand: rand.New(rand.NewPCG(seed, 0)), isSubject: isSubject, now: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC),
 		secrets: map[object]*modelSecret{}, accounts: map[object]*modelAccount{}, routes: map[object]bool{},
+		targets: map[string]*modelTarget{}, footholds: map[[2]string]bool{},
 	}
 	w.skew = time.Duration(w.IntN(9)-4) * time.Second
 	for _, namespace := range []string{"shop", "billing"} {
+		w.addTarget(namespace)
 		for i := range 2 {
 			w.secrets[object{Secret, namespace, fmt.Sprint("s", i)}] = &modelSecret{value: &value{}, exists: true}
 			a := &modelAccount{Account: audit.Account{Namespace: namespace, Name: fmt.Sprint("orders.a", i), Hashed: i == 0, Plaintext: i == 1}}
@@ -91,7 +97,7 @@ func newWorld(seed uint64, isSubject func(sender) bool) *world {
 	}
 	for range 5 + w.IntN(60) {
 		w.now = w.now.Add(pick(w, 50*time.Millisecond, 3*time.Second, time.Hour, time.Hour))
-		w.step(pick(w, senders...), pick(w, "shop", "billing"), w.IntN(2))
+		pick(w, w.step, w.step, w.linkedStep)(pick(w, slices.Concat(senders, w.issued, w.issued)...), pick(w, "shop", "billing"), w.IntN(2))
 		for _, watch := range w.watches {
 			w.reveal(watch.mine, watch.started.ObjectRef.Namespace, watch.started.ObjectRef.Name)
 		}
@@ -241,6 +247,11 @@ func (w *world) reveal(mine bool, namespace, name string) {
 			s.value.known, s.value.viaLists = true, name == "" && (!s.value.known || s.value.viaLists)
 		}
 	}
+	for namespace, t := range w.targets {
+		if selects(object{Secret, namespace, targetName}, targetName) && t.value != nil {
+			t.value.known, t.value.viaLists = true, name == "" && (!t.value.known || t.value.viaLists)
+		}
+	}
 	for key, a := range w.accounts {
 		if selects(key, key.name+event.AccountSecretSuffix) && a.exists && a.Plaintext {
 			a.stored.known, a.stored.viaLists = true, name == "" && (!a.stored.known || a.stored.viaLists)
@@ -253,6 +264,9 @@ func (w *world) view() (accounts []*audit.Account) {
 		if a.NotApplied = a.applied != a.stored; a.exists {
 			accounts = append(accounts, &a.Account)
 		}
+	}
+	for _, t := range w.targets {
+		accounts = append(accounts, &t.logins[0].Account, &t.logins[1].Account)
 	}
 	return accounts
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,7 +145,7 @@ func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, han
 	if reads.first.Sub(q.Start) > longestWithoutReads {
 		c.Exclude(before)
 	}
-	if q.Now.Sub(reads.last) > longestWithoutReads {
+	if cmp.Or(q.End, q.Now).Sub(reads.last) > longestWithoutReads {
 		c.Exclude(after)
 	}
 	c.Summary = fmt.Sprintf("Searched VictoriaLogs, which has reads from %s to %s. Signatures were not checked.",

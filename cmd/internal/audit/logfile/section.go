@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -393,6 +394,7 @@ func (c *section) event(e event.Event) {
 		maps.Copy(annotations, e.Annotations)
 		e.Annotations = annotations
 	}
+	audit.MarkMetadataPatch(&e, c.text)
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
 	c.scan.Event(e, c.cluster)

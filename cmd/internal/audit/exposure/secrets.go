@@ -1,0 +1,183 @@
+package exposure
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+)
+
+const (
+	maxRecent = 10_000 // Secrets whose histories are merged in memory before they are spooled
+	maxListed = 10_000 // Secrets that the rows of lists name
+)
+
+// A write is a successful write or deletion of a Secret.
+type write struct {
+	At int64 // in Unix microseconds, or 0 if there was none
+	By string
+}
+
+func writeOf(e *event.Event) write {
+	return write{e.RequestReceivedTimestamp.UnixMicro(), strings.Clone(e.User.Username)}
+}
+
+func (w write) time() time.Time { return time.UnixMicro(w.At).UTC() }
+
+func later(a, b write) write {
+	if b.At > a.At || b.At == a.At && b.By > a.By {
+		return b
+	}
+	return a
+}
+
+// A history is what everyone's requests show about one Secret. Without a name, it has the namespace's deletecollection.
+type history struct {
+	Namespace, Name string
+	First, Last     int64 // requests that found the Secret, or created it
+	FirstCreated    bool
+	Written         write // the latest that could have changed the value
+	Kept            write // the latest that could not
+	Deleted         write
+}
+
+func (h history) key() object { return object{Secret, h.Namespace, h.Name} }
+
+func (h history) merge(other history) history {
+	if h.First == 0 || other.First < h.First || other.First == h.First && !other.FirstCreated {
+		h.First, h.FirstCreated = other.First, other.FirstCreated
+	}
+	h.Namespace, h.Name, h.Last = other.Namespace, other.Name, max(h.Last, other.Last)
+	h.Written, h.Kept, h.Deleted = later(h.Written, other.Written), later(h.Kept, other.Kept), later(h.Deleted, other.Deleted)
+	return h
+}
+
+// existedDuring is false only if the log shows that the Secret was created later or deleted earlier.
+func (h history) existedDuring(s sight) bool {
+	createdLater := h.FirstCreated && h.First > s.until.UnixMicro()
+	deletedEarlier := h.Deleted.At == h.Last && h.Last < s.first.UnixMicro()
+	return h.Name != "" && !createdLater && !deletedEarlier
+}
+
+// keepsValue reports whether a write is no sign of a new value. A client chooses these marks, but they only keep a row under
+// ROTATE. Helm applies every object of a release at each upgrade. For switch, see target.
+func keepsValue(e *event.Event) bool {
+	manager := audit.Parameters(e).Get("fieldManager")
+	byHelm := manager == "helm" || strings.HasPrefix(e.UserAgent, "Helm/")
+	onlyMetadata := manager == "kubectl-label" || manager == "kubectl-annotate" || e.Annotations[audit.MetadataPatchAnnotation] != ""
+	return byHelm || onlyMetadata || isSwitchWrite(e)
+}
+
+// histories holds those of all Secrets until the subject's are known.
+type histories struct {
+	recent  map[object]history
+	spooled spool[history]
+}
+
+func (all *histories) add(e *event.Event) {
+	o, access := e.ObjectRef, audit.AccessOf(e)
+	isWrite := access == audit.Write && attribution.OutcomeOf(e) == attribution.Succeeded
+	wasFound := access == audit.Read && e.Verb == "get" && e.Stage == event.ResponseComplete
+	if !isWrite && !wasFound {
+		return
+	}
+	at := e.RequestReceivedTimestamp.UnixMicro()
+	h := history{Namespace: strings.Clone(o.Namespace), Name: strings.Clone(o.Name), First: at, Last: at, FirstCreated: e.Verb == "create"}
+	switch {
+	case wasFound:
+	case strings.HasPrefix(e.Verb, "delete"):
+		h.Deleted = writeOf(e)
+	case keepsValue(e):
+		h.Kept = writeOf(e)
+	default:
+		h.Written = writeOf(e)
+	}
+	if all.recent[h.key()] = all.recent[h.key()].merge(h); len(all.recent) == maxRecent {
+		all.spill()
+	}
+}
+
+func (all *histories) spill() {
+	for _, h := range all.recent {
+		all.spooled.add(h)
+	}
+	clear(all.recent)
+}
+
+// loadHistories keeps the histories that a row can need. It comes after the last request.
+func (c *Collector) loadHistories(passwords map[object]*password) error {
+	c.everyone.spill()
+	listed := 0
+	return c.everyone.spooled.each(func(h history) {
+		key := h.key()
+		account, _ := credentialOf(key)
+		_, known := c.histories[key]
+		switch {
+		case known, key.name == "", c.contexts[releaseOrSecret(key)] != nil, passwords[account] != nil:
+		case listed < maxListed && slices.ContainsFunc(listsOf(key), func(list object) bool { return c.maybeSeen[list].access != "" }):
+			listed++
+		default:
+			return
+		}
+		c.histories[key] = c.histories[key].merge(h)
+	})
+}
+
+// listsOf returns the lists that can return a Secret.
+func listsOf(secret object) []object {
+	lists := []object{{Secret, secret.namespace, ""}, {kind: Secret}}
+	if releaseOrSecret(secret).kind == helmRelease {
+		lists = append(lists, object{helmRelease, secret.namespace, ""}, object{kind: helmRelease})
+	}
+	return lists
+}
+
+// listedBy returns NAMESPACE/NAME of the Secrets that a list can have returned.
+func (c *Collector) listedBy(list object, s sight, namespace string) (names []string) {
+	for key, h := range c.histories {
+		inScope := (namespace == "" || key.namespace == namespace) && slices.Contains(listsOf(key), list)
+		if inScope && h.existedDuring(s) {
+			names = append(names, key.namespace+"/"+key.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (c *Collector) lastDeletion(secret object) write {
+	return later(c.histories[secret].Deleted, c.histories[object{Secret, secret.namespace, ""}].Deleted)
+}
+
+// secretRow says what has happened to a Secret since the subject saw it. The action applies if its value is the same.
+func (c *Collector) secretRow(key object, s sight, action Action) Row {
+	h, target := c.histories[key], c.targets[key]
+	last, state := c.lastDeletion(key), Deleted
+	if written := later(h.Written, target.lastPublished()); written.At > last.At {
+		last, state = written, Written
+	}
+	row := changedSince(s, action, last, state)
+	switch {
+	case target.hidesLogin(s):
+		row.Action, row.State = action, LoginUnknown
+	case row.State == NotWritten && h.Kept.time().After(s.at):
+		row.State, row.ChangedAt, row.ChangedBy = NotChanged, h.Kept.time(), h.Kept.By
+	}
+	if target != nil && row.Action == Rotate {
+		row.Reason = "replace it with a switch"
+	}
+	return row
+}
+
+func changedSince(s sight, action Action, last write, state State) Row {
+	row := Row{Action: Check, Access: s.access, Time: s.at, State: NotWritten}
+	if at := last.time(); at.After(s.at) || state == Deleted && last.At == s.at.UnixMicro() {
+		row.State, row.ChangedAt, row.ChangedBy = state, at, last.By
+	}
+	if !last.time().After(s.until) { // a watch also delivers the writes before its end
+		row.Action = action
+	}
+	return row
+}
