@@ -52,20 +52,21 @@ func iamNames(e *event.Event) []string {
 	return slices.Concat(e.User.Extra["arn"], e.User.Extra["canonicalArn"])
 }
 
-var alphanumeric = regexp.MustCompile(`[A-Za-z0-9]+`)
+var unescaped = regexp.MustCompile(`[\w.@-]+`)
 
 // Word returns a text that each of the subject's events contains, however it is encoded. It may be empty.
-func (s Subject) Word() (longest string) {
+func (s Subject) Word() (word string) {
 	const searchable = 6 // characters
-	for _, word := range alphanumeric.FindAllString(cmp.Or(s.serviceAccount, s.User+s.Token), -1) {
-		if len(word) >= len(longest) {
-			longest = word
+	// The end of a name is its rarest part.
+	for _, part := range unescaped.FindAllString(cmp.Or(s.serviceAccount, s.User+s.Token), -1) {
+		if len(part) >= min(len(word), searchable) {
+			word = part
 		}
 	}
-	if len(longest) > searchable {
-		return longest[1:] // which also finds it with a capital
+	if len(word) > searchable {
+		return word[1:] // which also finds it with a capital
 	}
-	return longest
+	return word
 }
 
 // bareName strips a name of its letter case, issuer, ARN path, namespace and mail domain.
