@@ -20,6 +20,7 @@ var (
 	partialValue = regexp.MustCompile(`(timedout|ispartial|hasmore|truncated)=true$|totalrelation=gte$|shardsfailed=[1-9]|^status=(Running|Scheduled|Timeout|Cancelled|Failed)$|^errorcode=PartialError$`)
 
 	scalarMember = regexp.MustCompile(`"([\w@.$]+)"\s*:\s*("[^"]*"|[\w.]+)`)
+	recordsStart = regexp.MustCompile(`"(items|records|events|entries)"\s*:\s*\[`)
 	pageBreak    = regexp.MustCompile(`\}\s*,?\s*\{`)
 )
 
@@ -30,12 +31,7 @@ type paging struct {
 	isPartial   bool
 }
 
-// page notes the members of a page. It follows those before it, so it replaces their token.
-func (p *paging) page(object []byte) {
-	p.hasToken = false
-	p.members(object, "", 0)
-}
-
+// members notes those of a page, down to a small depth.
 func (p *paging) members(object []byte, path string, depth int) {
 	const deepest = 3
 	for name, value := range jsonscan.Members(object) {
@@ -62,7 +58,7 @@ func (p *paging) note(path, value string) {
 // between notes the text that is before, between or after the records of an envelope.Splitter.
 func (p *paging) between(text []byte) {
 	for i, part := range pageBreak.Split(string(text), -1) {
-		if i > 0 {
+		if i > 0 && recordsStart.MatchString(part) { // the next page
 			p.hasToken = false
 		}
 		for _, match := range scalarMember.FindAllStringSubmatch(part, -1) {

@@ -75,7 +75,8 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		}
 		return
 	}
-	before, rowsBefore := r.results, r.rows
+	before, rowsBefore, hadToken := r.results, r.rows, r.hasToken
+	r.hasToken = false // if this is a page, it is the one that the token named
 	var longest int64
 	for _, list := range s.lists {
 		rows := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}
@@ -91,7 +92,9 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	hasEvents := r.results > before
 	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
 		r.rows = max(r.rows, rowsBefore+longest)
-		r.page(text)
+		r.members(text, "", 0)
+	} else if !hasEvents {
+		r.hasToken = hadToken
 	}
 	switch {
 	case hasEvents, s.isOtherService:
