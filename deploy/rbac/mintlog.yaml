@@ -181,11 +181,32 @@ rules:
     resources: [configmaps]
     resourceNames: [mintlog-seals]
     verbs: [get, update]
+  # A probe is a dry-run patch of this Secret, which does not exist.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [mintlog-probe.account]
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: mintlog-projector-seals, namespace: mintlog}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-projector-seals}
+subjects: [{kind: ServiceAccount, name: projector, namespace: mintlog}]
+---
+# The addresses of the kube-apiservers, so that each gets a probe.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: mintlog-projector-apiservers, namespace: default}
+rules:
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    resourceNames: [kubernetes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: mintlog-projector-apiservers, namespace: default}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-projector-apiservers}
 subjects: [{kind: ServiceAccount, name: projector, namespace: mintlog}]
 ---
 # Bound only in namespaces that are enrolled as a whole. RBAC cannot narrow list and watch to a label, so there

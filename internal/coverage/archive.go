@@ -22,8 +22,9 @@ type Archive struct {
 	Removed   []Span    // of batches that it lacks, oldest first
 	Installed time.Time // when the mintlog-seals ConfigMap was created
 	Gaps      []gap.Gap // closed ones are ignored
-	// BehindSince is the time from which events are known to be waiting for the archive.
-	BehindSince time.Time
+
+	Watermarks Watermarks
+	Patience   time.Duration // how long probes may take to arrive; with 0, all time after the newest one is not covered
 }
 
 // KeptFrom returns the start of the oldest day that a retention keeps. VictoriaLogs deletes whole UTC days.
@@ -74,8 +75,9 @@ func (a Archive) Coverage(from, until time.Time) Coverage {
 		}
 		c.Exclude(span)
 	}
-	if !a.BehindSince.IsZero() {
-		c.Exclude(Span{Cause: Behind, From: a.BehindSince, Detail: "events are waiting for the archive", Remedy: behindRemedy})
+	overdue, _ := a.Unprobed()
+	for _, hole := range overdue {
+		c.Exclude(hole)
 	}
 	return c
 }

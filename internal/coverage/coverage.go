@@ -19,6 +19,7 @@ const (
 	OpenGap        Cause = "OpenGap"        // a recorded loss
 	AcceptedGap    Cause = "AcceptedGap"    // a recorded loss that an operator has accepted
 	Behind         Cause = "Behind"         // the span has not reached the archive yet
+	NoProbe        Cause = "NoProbe"        // no probe got through to the archive
 	MissingChange  Cause = "MissingChange"  // a history has a change that the source lacks
 	MissingFile    Cause = "MissingFile"    // none of the given files has events of the span
 	Unreadable     Cause = "Unreadable"     // a part of the input could not be read

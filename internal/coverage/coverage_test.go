@@ -47,7 +47,7 @@ func TestArchiveStart(t *testing.T) {
 }
 
 func TestArchiveCoverage(t *testing.T) {
-	a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), BehindSince: march(20, 14), Gaps: []gap.Gap{
+	a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), Watermarks: NewWatermarks([]Run{{From: march(1, 0), Until: march(20, 14)}}, time.Time{}), Gaps: []gap.Gap{
 		{From: march(14, 1), Until: march(14, 2), ClosedAt: now},
 		{From: march(15, 1), Until: march(15, 2)},
 		{From: march(16, 1), Until: march(16, 2), AcceptedAt: now, AcceptedReason: "restored"},
@@ -56,7 +56,7 @@ func TestArchiveCoverage(t *testing.T) {
 	for _, span := range a.Coverage(time.Time{}, time.Time{}).Missing {
 		causes = append(causes, span.Cause)
 	}
-	assert.Equal(t, []Cause{Retention, OpenGap, AcceptedGap, Behind}, causes)
+	assert.Equal(t, []Cause{Retention, OpenGap, AcceptedGap, NoProbe}, causes)
 	assert.Empty(t, a.Coverage(march(13, 0), march(15, 0)).Missing)
 }
 

@@ -128,6 +128,7 @@ func (d *Doctor) checks() []check {
 		{name: "events", timeout: 5*d.Wait + checkTimeout, look: d.lookAtEvents},
 		{name: "stream", look: d.lookAtStream},
 		{name: "archive", look: d.lookAtArchive},
+		{name: "coverage", look: d.checkCoverage},
 		{name: "histories", needs: []right{listSecrets}, look: d.lookAtHistories},
 		{name: "api", look: d.checkAPI},
 		{name: "serving-certificate", needs: []right{getAPIService}, look: d.checkCertificate},

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -35,7 +34,6 @@ const (
 	headsKey      = "seals.json"
 	publicKeysKey = "public-keys"
 	gapsKey       = "gaps.json"
-	behindKey     = "behind-since"
 	changeRowsKey = "change-rows.json"
 	versionKey    = "version"
 
@@ -50,8 +48,12 @@ type Record struct {
 	Revoked []ed25519.PublicKey
 	Gaps    []gap.Gap // with the accepted losses, including those that only verify saw
 	HasGaps bool      // the projector has written the list of gaps, which may be empty
-	// BehindSince is the time from which events are waiting for an archiver that is behind. It is zero if it keeps up.
+	// BehindSince is always zero.
+	//
+	// Deprecated: The archive's watermarks show how far it has come.
 	BehindSince time.Time
+	// Probing is zero if the projector sends no probes.
+	Probing coverage.Probing
 	// ChangeRows says which changes must have rows. A projector before 0.4.0 removes it.
 	ChangeRows change.Span
 }
@@ -86,7 +88,7 @@ func decode(configMap *corev1.ConfigMap) (*Record, error) {
 	}
 	keys, err := archive.ParsePublicKeys(configMap.Data[publicKeysKey])
 	r := &Record{Created: configMap.CreationTimestamp.Time, Heads: archive.Heads{}, Keys: keys, HasGaps: configMap.Data[gapsKey] != ""}
-	for key, into := range map[string]any{headsKey: &r.Heads, gapsKey: &r.Gaps, behindKey: &r.BehindSince, changeRowsKey: &r.ChangeRows} {
+	for key, into := range map[string]any{headsKey: &r.Heads, gapsKey: &r.Gaps, coverage.ProbingKey: &r.Probing, changeRowsKey: &r.ChangeRows} {
 		if text, ok := configMap.Data[key]; ok {
 			err = errors.Join(err, json.Unmarshal([]byte(text), into))
 		}
@@ -105,19 +107,30 @@ func (r *Record) encode() (map[string]string, error) {
 	heads, headsErr := json.Marshal(r.Heads)
 	gaps, gapsErr := json.Marshal(r.Gaps)
 	data := map[string]string{versionKey: version, publicKeysKey: strings.Join(keys, "\n"), headsKey: string(heads), gapsKey: string(gaps)}
-	if !r.BehindSince.IsZero() {
-		data[behindKey] = strconv.Quote(r.BehindSince.UTC().Format(time.RFC3339))
+	probing, probingErr := json.Marshal(r.Probing)
+	if r.Probing.Series != 0 {
+		data[coverage.ProbingKey] = string(probing)
 	}
 	span, spanErr := json.Marshal(r.ChangeRows)
 	if !r.ChangeRows.Until.IsZero() {
 		data[changeRowsKey] = string(span)
 	}
-	return data, errors.Join(headsErr, gapsErr, spanErr)
+	return data, errors.Join(headsErr, gapsErr, probingErr, spanErr)
 }
 
 // TrustedKeys returns the keys that are not revoked.
 func (r *Record) TrustedKeys() []ed25519.PublicKey {
 	return slices.DeleteFunc(slices.Clone(r.Keys), func(key ed25519.PublicKey) bool { return contains(r.Revoked, key) })
+}
+
+// Watermarks returns what the probes prove about the time from from on.
+func (r *Record) Watermarks(ctx context.Context, archived *archive.Archive, from time.Time) (coverage.Watermarks, error) {
+	keys := r.TrustedKeys()
+	w, err := archived.Watermarks(ctx, from, func(key ed25519.PublicKey) bool { return contains(keys, key) })
+	if r.HasGaps { // the ConfigMap knows better than rows that anyone with access to VictoriaLogs can delete
+		w.RequiredFrom = r.Probing.RequiredFrom
+	}
+	return w, err
 }
 
 func contains(keys []ed25519.PublicKey, key ed25519.PublicKey) bool {

@@ -34,6 +34,7 @@ type Recorder struct {
 	// Refold rewrites one account's history from the stored evidence.
 	Refold func(ctx context.Context, namespace, credential string) error
 	Log    *slog.Logger
+	Prober *Prober // nil: no probes are sent
 
 	unaccepted *prometheus.GaugeVec // without labels, so that it can be absent
 }
@@ -57,6 +58,11 @@ func (r *Recorder) Run(ctx context.Context) error {
 			r.Log.Warn("recording the newest seals", "configmap", ConfigMapName, "error", err)
 		}
 	}, interval)
+	if r.Prober != nil {
+		if err := r.probeAtExit(ctx); err != nil {
+			r.Log.Debug("cannot send a last probe", "error", err)
+		}
+	}
 	return nil
 }
 
@@ -93,16 +99,18 @@ func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) erro
 	if err != nil {
 		return err
 	}
-	if err := r.addSeals(ctx, record); err != nil {
-		return err
-	}
-	gapsErr := errors.Join(r.syncGaps(ctx, record), r.addBacklog(ctx, record)) // the seals are recorded even if these fail
+	// Each part is recorded even if another fails.
+	err = errors.Join(r.probe(ctx, record, len(configMap.Data) == 0), r.addSeals(ctx, record), r.syncGaps(ctx, record))
+	return errors.Join(err, r.store(ctx, configMap, record))
+}
+
+func (r *Recorder) store(ctx context.Context, configMap *corev1.ConfigMap, record *Record) error {
 	data, err := record.encode()
 	if err == nil && !maps.Equal(data, configMap.Data) {
 		configMap.Data = data
 		_, err = r.ConfigMaps.Update(ctx, configMap, metav1.UpdateOptions{})
 	}
-	return errors.Join(gapsErr, err)
+	return err
 }
 
 func (r *Recorder) addSeals(ctx context.Context, record *Record) error {
@@ -120,16 +128,26 @@ func (r *Recorder) addSeals(ctx context.Context, record *Record) error {
 			record.Keys = append(record.Keys, key)
 		}
 	}
-	record.ChangeRows, err = archive.ChangeRowSpan(ctx, r.Stream)
+	span, err := archive.ChangeRowSpan(ctx, r.Stream)
+	if err == nil {
+		record.ChangeRows = span
+	}
 	return err
 }
 
-func (r *Recorder) addBacklog(ctx context.Context, record *Record) error {
-	since, err := r.Stream.ArchiveBacklog(ctx)
-	if err == nil {
-		record.BehindSince = since
+// probe sends the probes that are due, and notes when an upgraded installation has passed its first.
+func (r *Recorder) probe(ctx context.Context, record *Record, isNew bool) (err error) {
+	if r.Prober == nil {
+		return nil
 	}
-	return err
+	if record.Probing.RequiredFrom.IsZero() && record.Probing.Sent > 0 {
+		var proven time.Time
+		// The archiver may name a run from before a rollback, during which no probes were sent.
+		if proven, err = archive.ProvenFrom(ctx, r.Stream); !proven.IsZero() {
+			record.Probing.RequiredFrom = slices.MaxFunc([]time.Time{proven, time.Unix(record.Probing.Series, 0).UTC()}, time.Time.Compare)
+		}
+	}
+	return errors.Join(err, r.Prober.advance(ctx, &record.Probing, isNew, time.Now()))
 }
 
 // syncGaps gives a recreated stream the recorded gaps, and then records the stream's.

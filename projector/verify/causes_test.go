@@ -244,10 +244,10 @@ func TestChangeWithoutARow(t *testing.T) {
 		{"before the oldest row", "Inconclusive account:MissingChange", func(w *world) { w.mint(-48); w.archive(unrelated(0)) }},
 		{"before the retention", "Intact", func(w *world) { w.projectedMint(-24 * 9); w.archive(unrelated(0)) }},
 		{"attributed", "Inconclusive account:MissingChange!", func(w *world) { w.projectedMint(1); w.archive(unrelated(0), unrelated(4)) }},
-		{"attributed, while the archiver is behind", "Inconclusive account:Pending", func(w *world) {
+		{"attributed, while the archiver is behind", "Inconclusive NoProbe account:Pending", func(w *world) {
 			w.projectedMint(1)
 			w.archive(unrelated(0), unrelated(4))
-			w.record.BehindSince = hoursLater(1)
+			w.record.HasGaps, w.record.Probing.RequiredFrom = true, hoursLater(1)
 		}},
 		{"in a gap", "Inconclusive account:Gap open", func(w *world) {
 			unattributed(w)

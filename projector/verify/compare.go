@@ -68,6 +68,9 @@ func (r *Report) compare(a *account, o *Options) {
 			r.Histories = append(r.Histories, *different)
 		}
 	}
+	if c.outcome.Reason == archive.ReasonPending && c.differsOnlyLater() {
+		c.outcome.Reason = ""
+	}
 	if c.outcome.Reason != "" {
 		c.outcome.Message = messages[c.outcome.Reason]
 		r.Unverified = append(r.Unverified, c.outcome)

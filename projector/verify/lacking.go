@@ -31,8 +31,8 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 		oldest:    cmp.Or(log.First, o.Since, start),
 		confirmed: cmp.Or(log.Confirmed, log.Last),
 	}
-	if behind := o.Record.BehindSince; !behind.IsZero() && behind.Before(e.confirmed) {
-		e.confirmed = behind
+	if last := len(o.proof.holes) - 1; last >= 0 && o.proof.holes[last].Until.IsZero() && o.proof.holes[last].From.Before(e.confirmed) {
+		e.confirmed = o.proof.holes[last].From
 	}
 	for _, g := range o.Record.Gaps {
 		if g.Open() && !coverage.IsChange(g.Source) { // that excuses its own ledger entry only

@@ -43,6 +43,11 @@ type Report struct {
 	Unverified []Unverified          `json:"unverified,omitempty"`
 	Gaps       []gap.Gap             `json:"gaps,omitempty"` // that are open, accepted or not
 	Losses     []Loss                `json:"losses,omitempty"`
+	// Until is the time up to which probes prove that the check is complete. Later changes were not compared.
+	Until time.Time `json:"until,omitzero"`
+	// Unproven is true if no probe shows that the archive, or the export, has the newest events.
+	Unproven bool `json:"unproven,omitempty"`
+	Export   bool `json:"-"` // was checked, and no cluster
 }
 
 // A Loss is an open gap, or something missing from the archive, that nobody has accepted.
@@ -92,6 +97,7 @@ type Options struct {
 	Progress func(day string, rows int) // may be nil
 
 	extent
+	proof proof
 }
 
 // Cluster verifies a running installation.
@@ -102,6 +108,10 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	}
 	if o.Since.IsZero() && retention > 0 {
 		o.Since = o.Now.Add(24*time.Hour - retention)
+	}
+	o.Record.Probing.Await(ctx, o.Now)
+	if o.proof, err = readProof(ctx, &o, retention); err != nil {
+		return nil, err
 	}
 	// Secrets are read first, so that the archive already has the events behind their histories.
 	h := newHistories()
@@ -121,6 +131,7 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	o.extent = newExtent(&o, &verdict, retention)
 	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{})}
 	report.addLosses(slices.Concat(coverage.Outstanding(report.Gaps), verdict.Losses))
+	report.addProof(o.proof)
 	var merging sync.Mutex
 	if err := h.each(ctx, func(a *account) {
 		var one Report

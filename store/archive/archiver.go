@@ -75,6 +75,7 @@ type Archiver struct {
 	options ArchiverOptions
 	metrics *archiverMetrics
 	chain   *chain
+	probes  *watermarker
 	storing sync.Map // the IDs of the batches of change rows that are in hand
 
 	mu        sync.Mutex
@@ -129,10 +130,12 @@ func NewArchiver(o ArchiverOptions) *Archiver {
 	o.Batch, o.Patience = cmp.Or(o.Batch, defaultBatch), cmp.Or(o.Patience, defaultPatience)
 	o.Wait, o.Visible, o.Settle = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Visible, defaultVisible), cmp.Or(o.Settle, defaultSettle)
 	o.Log, o.Deadline = cmp.Or(o.Log, slog.Default()), cmp.Or(o.Deadline, attribution.DefaultDeadline)
-	return &Archiver{
+	a := &Archiver{
 		options: o, metrics: newArchiverMetrics(o.Registerer),
 		chain: &chain{stream: o.Stream, cluster: o.Archive.cluster, key: o.Key, deriving: o.Own.Known()},
 	}
+	a.probes = newWatermarker(a)
+	return a
 }
 
 // Run archives events until ctx is done and then returns nil. While VictoriaLogs is down they stay in the stream.
@@ -147,6 +150,7 @@ func (a *Archiver) Run(ctx context.Context) error {
 		a.repeat(ctx, string(stream.ArchiverBatches), func() error { return a.deliver(ctx, &running) })
 	})
 	running.Go(func() { a.archiveGaps(ctx) })
+	running.Go(func() { a.probes.run(ctx) })
 	if a.chain.deriving {
 		running.Go(func() { a.deriveChanges(ctx) })
 	}
@@ -179,6 +183,8 @@ func (a *Archiver) seal(ctx context.Context, consumer stream.Consumer) error {
 	if err != nil {
 		return fmt.Errorf("fetch: %w", err)
 	}
+	messages, probes := a.probes.split(messages)
+	defer a.probes.add(probes)
 	deliveries := make([]*stream.Delivery, len(messages))
 	for i, m := range messages {
 		deliveries[i] = &m.Delivery

@@ -40,6 +40,8 @@ type chain struct {
 	heads    Heads
 	recent   map[string]uint64 // events of the last batches, with the batch's sequence
 
+	provenFrom time.Time // see ProvenFrom
+
 	derived       change.Span
 	sealedPeriods []period // of the batches that the deriver has not seen
 	continuous    bool     // the deriver has seen all other batches since it last began on the whole archive
@@ -97,6 +99,7 @@ func (c *chain) appendBatch(ctx context.Context, entries []entry) error {
 }
 
 func (c *chain) publish(ctx context.Context, e envelope, lines [][]byte, entries []entry) error {
+	e.ProvenFrom = c.provenFrom
 	body := compress(lines)
 	if len(body) > maxBody {
 		return errTooLong

@@ -42,6 +42,8 @@ type VerifyOptions struct {
 	Deadline time.Duration
 	// ChangeRows is what ChangeRowSpan returned, as it was kept elsewhere.
 	ChangeRows change.Span
+	// Until, if set, is the time up to which a watermark must prove that an export is complete.
+	Until time.Time
 	// Tell reports progress. It may be nil.
 	Tell func(day string, rows int)
 }
@@ -53,6 +55,7 @@ const (
 	sealRows rowKind = iota
 	batchedRows
 	unbatchedRows
+	watermarkRows // of an export
 )
 
 // A rowSource streams the rows of one kind from whole days, in any order.

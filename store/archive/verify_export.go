@@ -24,7 +24,7 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 	c := newChecker(cluster, o)
 	c.export = true
 	var kinds []int8 // of each row, so that later passes decode only their own rows
-	return c.run(func(kind rowKind, handle func(row) error) error {
+	source := func(kind rowKind, handle func(row) error) error {
 		export, err := open()
 		if err != nil {
 			return fmt.Errorf("read the export: %w", err)
@@ -49,7 +49,14 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 			}
 			return handle(r)
 		})
-	})
+	}
+	verdict, err := c.run(source)
+	if err != nil || o.Until.IsZero() {
+		return verdict, err
+	}
+	doubts, err := c.proveEnd(source)
+	verdict.Doubts = append(verdict.Doubts, doubts...)
+	return verdict, err
 }
 
 const unrelatedRows rowKind = -1
@@ -60,6 +67,8 @@ func kindOf(r row, cluster string) rowKind {
 		return unrelatedRows
 	case source == sealSource:
 		return sealRows
+	case source == watermarkSource:
+		return watermarkRows
 	case source != logSource:
 		return unrelatedRows
 	case r[fieldBatch] != "":

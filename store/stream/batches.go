@@ -100,6 +100,25 @@ func (s *Stream) Progress(ctx context.Context, consumer Consumer) (acknowledged 
 	return info.AckFloor.Stream, int(info.NumPending) + info.NumAckPending, nil
 }
 
+// AwaitHandled returns once a consumer has acknowledged the messages that its stream has now.
+func (s *Stream) AwaitHandled(ctx context.Context, consumer Consumer, poll time.Duration) error {
+	reader, err := s.reader(ctx, consumer)
+	if err != nil {
+		return err
+	}
+	info := reader.CachedInfo()
+	last := info.Delivered.Stream + info.NumPending
+	for err == nil && info.AckFloor.Stream < last && info.NumPending+uint64(info.NumAckPending) > 0 {
+		select {
+		case <-time.After(poll):
+		case <-ctx.Done():
+			return fmt.Errorf("%s is behind: %w", consumer, ctx.Err())
+		}
+		info, err = reader.Info(ctx)
+	}
+	return err
+}
+
 // NextBatch waits for the next batch that is not in hand, and returns nil if none comes.
 func (s *Stream) NextBatch(ctx context.Context, wait time.Duration) (*Batch, error) {
 	next, err := s.fetch(ctx, ArchiverBatches, 1, wait)

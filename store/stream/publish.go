@@ -54,9 +54,14 @@ func (s *Stream) Publish(ctx context.Context, list []event.Event) error {
 		return ErrClosed
 	}
 	parts := map[kind][]*event.Event{}
+	var probes []*event.Event // they go last, because their arrival vouches for the events before them
 	for i := range list {
 		k := route(&list[i])
-		parts[k] = append(parts[k], &list[i])
+		if _, isProbe := coverage.ProbeOf(&list[i]); isProbe && k == attempts {
+			probes = append(probes, &list[i])
+		} else {
+			parts[k] = append(parts[k], &list[i])
+		}
 	}
 	failures := make(chan error, len(parts))
 	for k, part := range parts {
@@ -66,7 +71,10 @@ func (s *Stream) Publish(ctx context.Context, list []event.Event) error {
 	for range parts {
 		all = errors.Join(all, <-failures)
 	}
-	return all
+	if all != nil {
+		return all
+	}
+	return s.send(ctx, attempts, probes)
 }
 
 // send publishes the events of one stream. A batch is refused if the stream has one of its messages already; what is not

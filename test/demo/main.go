@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -209,18 +210,27 @@ func (s *story) whoRotated(ctx context.Context) error {
 		arguments []string
 		answer    []string // the table is whole when it holds these
 	}{
-		{[]string{"who", "--since", "1h"}, []string{"new password", "revoked", "root, acting as"}},
+		{[]string{"who", "--since", "1h"}, []string{"new password", "revoked", "root, acting as", sandbox.ClusterAdmin}},
 		{[]string{"who", "--since", "1h", "--denied"}, []string{"ivan"}},
 	} {
 		s.type_("sre", "mintlog "+strings.Join(question.arguments, " "))
-		if err := s.says(ctx, sandbox.ClusterAdmin, "mintlog", question.arguments, question.answer...); err != nil {
+		if err := wait.Until(ctx, func(ctx context.Context) error {
+			answer, err := s.sandbox.Command(ctx, sandbox.ClusterAdmin, "mintlog", question.arguments...).CombinedOutput()
+			if err != nil || !isArchived(string(answer), question.answer) {
+				return errors.Join(err, fmt.Errorf("the archive is incomplete:\n%s", answer))
+			}
+			_, err = fmt.Fprintln(s.out, string(answer))
 			return err
-		}
-		answer, err := s.sandbox.Output(ctx, sandbox.ClusterAdmin, "mintlog", question.arguments...)
-		fmt.Fprintln(s.out, answer)
-		if err != nil {
+		}); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// isArchived reports whether an answer has all the words, and takes every row from signed events.
+func isArchived(answer string, words []string) bool {
+	has := func(word string) bool { return strings.Contains(answer, word) }
+	lacks := func(word string) bool { return !has(word) }
+	return !slices.ContainsFunc(words, lacks) && !slices.ContainsFunc([]string{"history only", "not checked", "unsigned", "Not covered"}, has)
 }

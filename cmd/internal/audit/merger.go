@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -70,7 +71,7 @@ func (m *Merger) requestOf(e *event.Event) fingerprint {
 
 // Add takes any event of a cluster.
 func (m *Merger) Add(logged event.Event, cluster string) {
-	if logged.ObjectRef == nil {
+	if _, isProbe := coverage.ProbeOf(&logged); isProbe || logged.ObjectRef == nil {
 		return
 	}
 	r := &Request{logged, cluster}

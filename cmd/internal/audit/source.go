@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -58,9 +59,29 @@ type Coverage struct {
 	Incomplete error
 
 	// Only an archive has these.
-	Behind             bool           // the archiver has a backlog
+	End                time.Time      // the watermark, after which events may be in transit; zero if it is overdue or there is none
+	Unproven           bool           // no probe has passed since the upgrade
 	Newest             time.Time      // of its rows; zero if unknown
 	BeforeInstallation *coverage.Span // the missing span that ends where mintlog was installed, if any
+}
+
+// EndNote says where an answer about the time before until ends, or that nothing proves it. It may be empty.
+func (c Coverage) EndNote(until, now time.Time) string {
+	switch {
+	case c.Unproven:
+		return coverage.UnprovenNote
+	case !c.End.IsZero() && (until.IsZero() || until.After(c.End)):
+		return "The answer ends at " + cli.When(c.End, now) + ", with the newest probe. Later events may still be in transit."
+	case until.After(now):
+		return "The answer ends at the present."
+	}
+	return ""
+}
+
+// An Awaiter is a Source whose events arrive with a delay.
+type Awaiter interface {
+	// Await gives the events of requests up to a time a few seconds to arrive.
+	Await(ctx context.Context, at time.Time)
 }
 
 // NotChecked returns the span for something that could reveal a loss and was not read.

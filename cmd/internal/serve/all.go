@@ -118,7 +118,7 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 	if f.received {
 		add(f.receive.parts(p, s))
 	}
-	add(f.project.parts(p, s, &f.house, f.as("projector")))
+	add(f.project.parts(p, s, &f.house, f.as("projector"), f.mint.deadline))
 	if f.archive.URL == "" {
 		p.Log.Info("archiving is disabled: --victorialogs is not set")
 		promauto.With(p.Registry).NewGauge(archiveDisabledMetric).Set(1)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
@@ -56,6 +58,14 @@ func (s *Sandbox) AllArguments() []string {
 	return arguments
 }
 
+// ProbeArguments name the kube-apiservers, if there are several: the kubernetes Service has no loopback endpoints.
+func (s *Sandbox) ProbeArguments() []string {
+	if len(s.apiServerAddresses) < 2 {
+		return nil
+	}
+	return []string{"--probe-address=" + strings.Join(s.apiServerAddresses, ",")}
+}
+
 // RunAll starts "mintlog all" for this sandbox, with more arguments if there are any, and lays its API when the mint
 // server is ready.
 func (s *Sandbox) RunAll(ctx context.Context, more ...string) (*process.Process, error) {
@@ -66,7 +76,7 @@ func (s *Sandbox) RunAll(ctx context.Context, more ...string) (*process.Process,
 	started, err := s.RunWith(ctx, process.Options{
 		Name:      "mintlog",
 		Path:      s.Binary(),
-		Arguments: append(s.AllArguments(), more...),
+		Arguments: slices.Concat(s.AllArguments(), s.ProbeArguments(), more),
 		Ready:     process.Answers(client, "https://"+s.mintAddress+"/readyz"),
 	})
 	if err != nil {

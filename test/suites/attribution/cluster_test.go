@@ -77,6 +77,11 @@ func (c *cluster) runParts(t *testing.T, ownUsers string) {
 	nats, err := c.RunParts(t.Context(), c.Binary())
 	require.NoError(t, err)
 	c.mintServer = c.Process("mint")
+	require.NoError(t, c.Process("project").Stop())
+	kubeconfig, err := c.ServiceAccountKubeconfig(t.Context(), "projector", 0)
+	require.NoError(t, err)
+	_, err = c.Run(t.Context(), "projector", c.Binary(), "project", shortDeadline, "--nats="+nats, "--metrics-address=", "--kubeconfig="+kubeconfig)
+	require.NoError(t, err)
 	require.NoError(t, c.Process("archive").Stop())
 	_, err = c.Run(t.Context(), "archiver", c.Binary(), "archive", ownUsers, shortDeadline, "--nats="+nats, "--metrics-address=",
 		"--victorialogs="+c.VictoriaLogsURL(), "--key-file="+filepath.Join(c.Directory(), "archive.key"))

@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
@@ -94,13 +93,13 @@ func TestWhoCoverage(t *testing.T) {
 	healthy := c.minted(t, "healthy")
 
 	t.Run("a healthy installation", func(t *testing.T) {
-		out := c.awaitOutput(t, "mintlog who --strict", `^WHEN `)
+		out := c.awaitOutput(t, "mintlog who --strict", `^The answer ends at .*\nWHEN `)
 		assert.NotContains(t, out, "history only")
 		out, err := c.Output(t.Context(), operator, "mintlog", "who", "--strict", "--by=jane")
 		require.NoError(t, err, "all namespaces")
 		assert.Contains(t, out, "new password")
-		c.awaitOutput(t, "mintlog who --strict --by nobody", `^Nothing since .*\nSearched password changes`)
-		c.awaitOutput(t, "mintlog who --strict --kms", `^Nothing since `)
+		c.awaitOutput(t, "mintlog who --strict --by nobody", `^The answer ends at .*\nNothing between .*\nSearched password changes`)
+		c.awaitOutput(t, "mintlog who --strict --kms", `\nNothing between `)
 		c.awaitOutput(t, "mintlog who --since 30d", `^Not covered: \S+ to \S+: (mintlog was installed later|the archive has no earlier rows)`)
 	})
 
@@ -160,7 +159,7 @@ func TestWhoCoverage(t *testing.T) {
 
 		out, err = c.run(t, sandbox.Jane, "mintlog who "+a.credential+restored)
 		require.NoError(t, err, out)
-		assert.Regexp(t, `(?s)cannot read the mintlog-seals ConfigMap.*\(history only\) +root `, out, "a tenant's permissions")
+		assert.Regexp(t, `(?s)permission to get the mintlog-seals ConfigMap.*\(history only\) +root `, out, "a tenant's permissions")
 
 		followed, err := c.Run(t.Context(), "follow", c.Binary(), strings.Fields("who --follow --attribution-deadline=1s --kubeconfig="+c.Kubeconfig(operator, 0)+restored)...)
 		require.NoError(t, err)
@@ -181,15 +180,11 @@ func TestWhoCoverage(t *testing.T) {
 		changed := time.Now()
 		c.awaitOutput(t, "mintlog who "+a.credential, `(?s)Not covered: .*\(history only\) +root `)
 		a.remove()
-		wait.True(t, func() bool {
-			record, err := seals.Read(t.Context(), c.Kubernetes(operator, 0).CoreV1().ConfigMaps(sandbox.Namespace))
-			return err == nil && !record.BehindSince.IsZero()
-		}, "the backlog is recorded")
-		assert.True(t, c.notCovered(t, "", "events are waiting", changed), "no history has the change")
+		assert.True(t, c.notCovered(t, "", "no newer probe", changed), "no history has the change")
 	})
 
 	t.Run("the change has expired", func(t *testing.T) {
-		require.NoError(t, c.Process("project").Stop())
+		require.NoError(t, c.Process("projector").Stop())
 		healthy.t = t
 		healthy.shiftLedger(-12*24*time.Hour, true)
 		expired := c.copyArchive(t, fmt.Sprintf("-objectRef.name:=%q*", healthy.credential))

@@ -3,6 +3,7 @@ package live
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -20,12 +21,15 @@ type Cluster struct {
 	command          string // for the user agent
 	checksSignatures bool   // the command has the flags for keys
 
+	flags      *pflag.FlagSet
 	archive    connect.ArchiveFlags
 	kubernetes connect.ClusterFlags
 	keys       connect.KeyFlags
 
-	mintlog *connect.Installation
-	record  seals.Record
+	mintlog   *connect.Installation
+	record    seals.Record
+	deadline  time.Duration
+	isRefused bool // the caller may not read the APIService
 }
 
 // ForWho returns the cluster of the who command.
@@ -35,6 +39,7 @@ func ForWho() *Cluster { return &Cluster{command: "who", checksSignatures: true}
 func ForExposure() *Cluster { return &Cluster{command: "exposure"} }
 
 func (c *Cluster) Bind(flags *pflag.FlagSet) {
+	c.flags = flags
 	c.archive.Bind(flags)
 	c.kubernetes.BindPerson(flags)
 	if c.checksSignatures {
@@ -48,6 +53,10 @@ func (c *Cluster) Find(ctx context.Context) (_ audit.Settings, err error) {
 	c.mintlog, err = c.kubernetes.FindInstallation(ctx, c.command)
 	settings := SettingsOf(c.mintlog)
 	settings.PortForward = c.mintlog.Forward() + c.kubernetes.Arguments()
+	if c.flags.Changed("attribution-deadline") {
+		settings.Deadline, _ = time.ParseDuration(c.flags.Lookup("attribution-deadline").Value.String())
+	}
+	c.deadline, c.isRefused = settings.Deadline, apierrors.IsForbidden(err)
 	return settings, markForbidden(err)
 }
 
@@ -66,13 +75,19 @@ func (c *Cluster) Archive() (audit.Source, error) {
 		return nil, audit.ErrNoArchive
 	}
 	archived, err := c.archive.OpenOf(c.mintlog)
-	return &Source{Archive: archived, Record: &c.record}, err
+	return &Source{Archive: archived, Record: &c.record, Deadline: c.deadline}, err
 }
 
 func (c *Cluster) ReadSeals(ctx context.Context) error {
+	if c.isRefused { // the cluster is reachable, and may let the caller read the ConfigMap
+		_, _ = c.View()
+	}
 	record, err := c.keys.Load(ctx, c.mintlog)
 	if err == nil || len(c.record.Keys) == 0 {
 		c.record = *record
+	}
+	if apierrors.IsForbidden(err) {
+		return audit.ForbiddenError{Err: errors.New("you lack the permission to get it in the namespace " + c.mintlog.Namespace)}
 	}
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
@@ -28,8 +29,9 @@ var unreadableRows = coverage.Span{Cause: coverage.Unreadable, Detail: "some row
 
 // A Source is the audit.Source for an installation's VictoriaLogs.
 type Source struct {
-	Archive *archive.Archive
-	Record  *seals.Record // empty if it was not read
+	Archive  *archive.Archive
+	Record   *seals.Record // empty if it was not read
+	Deadline time.Duration // the installation's; 0 is the default
 }
 
 func archiveQuery(q change.Query) archive.Query {
@@ -49,19 +51,33 @@ func (s *Source) Index(ctx context.Context, q change.Query) (change.Index, error
 // Coverage is that of the archive at all times.
 func (s *Source) Coverage(ctx context.Context, q change.Query, now time.Time) (audit.Coverage, error) {
 	known, err := s.survey(ctx, archiveQuery(q), now)
-	return coverageOf(known, time.Time{}), err
+	return s.coverageOf(known, time.Time{}), err
 }
 
-// survey collects all that the coverage of any question rests on.
-func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (coverage.Archive, error) {
-	known := coverage.Archive{Now: now, Installed: s.Record.Created, Gaps: s.Record.Gaps, BehindSince: s.Record.BehindSince}
+func (s *Source) Await(ctx context.Context, at time.Time) { s.Record.Probing.Await(ctx, at) }
+
+// survey collects all that the coverage of any question rests on. It must come before the query for events, because a
+// watermark vouches only for what VictoriaLogs shows after it.
+func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (known coverage.Archive, err error) {
+	known = coverage.Archive{Now: now, Installed: s.Record.Created, Gaps: s.Record.Gaps, Patience: s.Record.Probing.Patience(s.Deadline)}
+	from := q.Start
+	if !from.IsZero() {
+		from = from.Add(-attribution.CommitAfter)
+	}
+	if len(s.Record.Keys) > 0 || s.Record.HasGaps {
+		if known.Watermarks, err = s.Record.Watermarks(ctx, s.Archive, from); err != nil {
+			return known, err
+		}
+	}
 	//lint:ignore SA1019 it is deprecated only for other modules
-	err := s.Archive.Survey(ctx, q, s.Record.Heads, &known)
+	err = s.Archive.Survey(ctx, q, s.Record.Heads, &known)
 	return known, err
 }
 
-func coverageOf(known coverage.Archive, from time.Time) audit.Coverage {
-	c := audit.Coverage{Coverage: known.Coverage(from, time.Time{}), Behind: !known.BehindSince.IsZero(), Newest: known.Newest}
+func (s *Source) coverageOf(known coverage.Archive, from time.Time) audit.Coverage {
+	c := audit.Coverage{Coverage: known.Coverage(from, time.Time{}), Newest: known.Newest}
+	_, c.End = known.Unprobed()
+	c.Unproven = s.Record.HasGaps && known.Watermarks.RequiredFrom.IsZero()
 	if start := known.Start(); start.Cause == coverage.BeforeArchive && !known.Installed.IsZero() {
 		c.BeforeInstallation = &start
 	}
@@ -76,6 +92,9 @@ func (s *Source) Requests(ctx context.Context, q audit.RequestQuery, c audit.Col
 	}
 	merger := audit.NewMerger(c)
 	covered, err := search(ctx, q, func(e event.Event) { merger.Add(e, "") })
+	if note := covered.EndNote(q.End, q.Now); note != "" {
+		covered.Summary = strings.TrimSpace(covered.Summary + " " + note)
+	}
 	return covered, errors.Join(err, merger.Flush())
 }
 
@@ -88,18 +107,18 @@ func withOpenWatches(start time.Time) time.Time {
 }
 
 func (s *Source) requestsForSecret(ctx context.Context, q audit.RequestQuery, handle func(event.Event)) (audit.Coverage, error) {
-	found, err := s.Archive.SecretRequests(ctx, archive.Query{Start: withOpenWatches(q.Start), End: q.End, Namespace: q.Namespace}, q.Secret, handle)
+	known, err := s.survey(ctx, archive.Query{Start: q.Start, End: q.End, Namespace: q.Namespace}, q.Now)
 	if err != nil {
 		return audit.Coverage{}, err
 	}
-	known, err := s.survey(ctx, archive.Query{Start: q.Start, End: q.End, Namespace: q.Namespace}, q.Now)
+	found, err := s.Archive.SecretRequests(ctx, archive.Query{Start: withOpenWatches(q.Start), End: q.End, Namespace: q.Namespace}, q.Secret, handle)
 	if err != nil {
 		return audit.Coverage{}, err
 	}
 	if !audit.IsArchived(q.Secret) {
 		known.Removed = nil
 	}
-	c := coverageOf(known, time.Time{})
+	c := s.coverageOf(known, time.Time{})
 	if !found.HasReads && q.NeedsReads {
 		c.Exclude(coverage.Span{
 			Cause: coverage.ReadsNotLogged, Detail: "VictoriaLogs has no reads of any Secret in this period",
@@ -117,6 +136,7 @@ func (s *Source) requestsForSecret(ctx context.Context, q audit.RequestQuery, ha
 
 // requestsOfSender searches all namespaces, up to now.
 func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, handle func(event.Event)) (audit.Coverage, error) {
+	s.Await(ctx, q.Now)
 	known, err := s.survey(ctx, archive.Query{Start: q.Start}, q.Now)
 	if err != nil {
 		return audit.Coverage{}, err
@@ -129,7 +149,7 @@ func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, han
 	if err != nil {
 		return audit.Coverage{}, err
 	}
-	c := coverageOf(known, q.Start)
+	c := s.coverageOf(known, q.Start)
 	if found.Unreadable > 0 {
 		c.Exclude(unreadableRows)
 	}

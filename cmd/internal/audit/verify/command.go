@@ -26,6 +26,7 @@ type Flags struct {
 	Since      cli.TimeFlag
 
 	export         string
+	until          cli.TimeFlag
 	repair, strict bool
 	output         string
 }
@@ -42,14 +43,16 @@ on the Secret. The result is "intact", "tampered" or "cannot tell", with reasons
 
 It reads the mintlog-seals ConfigMap and all account Secrets with your
 permissions. With --export and --public-key it checks a file and needs no
-cluster.
+cluster. The check ends at the watermark: the newest probe that got through the
+audit log to the archive. The end of an export is proven only with --until.
 
 The exit status is 1 if something was tampered with or signed rows are lost, if
-nothing is signed, or if rows are signed by an unknown or revoked key. With
---strict it is 1 unless the result is "intact". A loss that was accepted with
-"mintlog gaps accept" is reported, but never changes the exit status.`,
+nothing is signed, or if rows are signed by an unknown or revoked key, or if
+--until is not proven. With --strict it is 1 unless the result is "intact". A
+loss that was accepted with "mintlog gaps accept" is reported, but never changes
+the exit status.`,
 		Example: `  mintlog verify --victorialogs http://victoria-logs:9428
-  mintlog verify --export rows.json --public-key "$(cat public-keys)"`,
+  mintlog verify --export rows.json --public-key "$(cat public-keys)" --since 2026-07-01 --until 2026-10-01`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	flags := c.Flags()
@@ -59,6 +62,7 @@ nothing is signed, or if rows are signed by an unknown or revoked key. With
 	cli.BindOutput(flags, &f.output)
 	flags.StringVar(&f.export, "export", "", "check this file of exported rows instead of VictoriaLogs; may be compressed; - reads standard input")
 	flags.Var(&f.Since, "since", "time from which the archive must be complete; a date means that UTC day; default: the retention of VictoriaLogs, or the oldest row")
+	flags.Var(&f.until, "until", "with --export: time up to which a signed watermark must prove the export complete; a date means the start of that UTC day")
 	flags.BoolVar(&f.repair, "repair", false, "have the projector rewrite the histories that differ")
 	flags.BoolVar(&f.strict, "strict", false, "also exit with status 1 if anything could not be verified")
 	return cli.NoArguments(c)
@@ -67,6 +71,9 @@ nothing is signed, or if rows are signed by an unknown or revoked key. With
 func (f *Flags) run(c *cobra.Command) (err error) {
 	if f.repair && f.export != "" {
 		return errors.New("--repair cannot be combined with --export")
+	}
+	if f.until != "" && f.export == "" {
+		return errors.New("--until requires --export")
 	}
 	say, stop := printable.Progress(c.ErrOrStderr())
 	defer stop()
@@ -127,7 +134,11 @@ func (f *Flags) verifyExport(stdin io.Reader, progress func(string, int)) (*hist
 		return nil, errors.New("--public-key is required with --export")
 	}
 	now := time.Now()
+	if _, _, err := cli.Between(f.Since, f.until, now); err != nil {
+		return nil, err
+	}
 	return Export(f.export, stdin, f.Archive.Cluster, archive.VerifyOptions{
-		Keys: f.Keys.Public, Revoked: f.Keys.Revoked, Kept: CompleteFrom(f.Since.Time(now), now), Now: now, Tell: progress,
+		Until: completeUntil(f.until, now),
+		Keys:  f.Keys.Public, Revoked: f.Keys.Revoked, Kept: CompleteFrom(f.Since.Time(now), now), Now: now, Tell: progress,
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"slices"
 
 	"github.com/mintlog/mintlog/ingest/textfile"
 	historyverify "github.com/mintlog/mintlog/projector/verify"
@@ -22,7 +23,12 @@ func Export(path string, stdin io.Reader, cluster string, o archive.VerifyOption
 		decoded, err := textfile.NewReader(io.NewSectionReader(file, 0, math.MaxInt64))
 		return io.NopCloser(decoded), err
 	}, o)
-	return historyverify.ForExport(verdict), err
+	report := historyverify.ForExport(verdict)
+	report.Unproven = o.Until.IsZero() || slices.ContainsFunc(verdict.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonUnprovenEnd })
+	if report.Export = true; !report.Unproven {
+		report.Until = o.Until.UTC()
+	}
+	return report, err
 }
 
 // openSeekable opens a file that will be read several times. Standard input and pipes are copied to a temporary file.

@@ -8,7 +8,9 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/coverage"
 	historyverify "github.com/mintlog/mintlog/projector/verify"
+	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
 )
@@ -39,6 +41,16 @@ func Print(out io.Writer, r *historyverify.Report) error {
 	}
 	if r.Result == historyverify.Intact {
 		fmt.Fprintln(out, "Nothing was removed, altered or inserted.")
+	}
+	switch {
+	case r.Unproven && r.Export:
+		fmt.Fprintln(out, "The end of the export is unproven: its newest rows may have been cut off. --until proves it with a watermark.")
+	case r.Unproven:
+		fmt.Fprintln(out, coverage.UnprovenNote)
+	case r.Export:
+		fmt.Fprintf(out, "A signed watermark proves that the export reaches %s.\n", cli.UTC(r.Until))
+	case !r.Until.IsZero():
+		fmt.Fprintf(out, "The check ends at %s. Later events may still be in transit.\n", cli.UTC(r.Until))
 	}
 	for _, rows := range [][][]string{differenceRows(r), historyRows(r)} {
 		if len(rows) == 1 {
@@ -100,6 +112,8 @@ func inconclusiveReasons(r *historyverify.Report) (reasons []string) {
 		switch {
 		case d.Rows > 0:
 			reason += fmt.Sprintf(" (%d rows, %s to %s)", d.Rows, cli.UTC(d.First), cli.UTC(d.Last))
+		case d.Reason == archive.ReasonNoProbe && !d.Last.IsZero():
+			reason += fmt.Sprintf(" (%s to %s)", cli.UTC(d.First), cli.UTC(d.Last))
 		case !d.First.IsZero():
 			reason += fmt.Sprintf(" (from %s)", cli.UTC(d.First))
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/internal/coverage"
 	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
@@ -29,6 +30,14 @@ func CompleteFrom(at, now time.Time) time.Time {
 		return utcDay
 	}
 	return at
+}
+
+// completeUntil turns --until into a time. A date is a UTC day, as for --since.
+func completeUntil(until cli.TimeFlag, now time.Time) time.Time {
+	if day, err := time.Parse(time.DateOnly, string(until)); err == nil {
+		return day
+	}
+	return until.Time(now)
 }
 
 // Failure returns the error for a report that must end with exit status 1.

@@ -1,6 +1,7 @@
 package who
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -49,7 +50,9 @@ func (r *accountReader) list(ctx context.Context) []*audit.Account {
 	if err == nil && len(omitted) > 0 {
 		err = errors.New(strings.Join(omitted, "; "))
 	}
-	if err != nil && ctx.Err() == nil {
+	if audit.IsForbidden(err) {
+		s.lacksPermission("list credentials in " + cmp.Or(s.Namespace, "all namespaces"))
+	} else if err != nil && ctx.Err() == nil {
 		s.notChecked("cannot list all credentials, so changes that only a history has may be missing", err)
 	}
 	for _, a := range listed {
@@ -70,7 +73,7 @@ func (r *accountReader) get(ctx context.Context, namespace, name string) *audit.
 	switch {
 	case audit.IsForbidden(err):
 		r.forbidden[namespace] = true
-		r.search.notChecked("cannot read the credentials of some namespaces, so their histories and restores are unknown", errors.New("forbidden"))
+		r.search.lacksPermission("get the credentials of some namespaces")
 	case err != nil && ctx.Err() == nil:
 		r.done = true
 		r.search.notChecked("cannot read credentials, so histories and restores are unknown", err)

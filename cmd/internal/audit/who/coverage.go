@@ -1,6 +1,7 @@
 package who
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,11 +39,41 @@ func (s *Search) notChecked(detail string, err error) {
 	}
 }
 
+// lacksPermission records a refusal by Kubernetes. All of them are reported in one line.
+func (s *Search) lacksPermission(to string) {
+	if !slices.Contains(s.refused, to) {
+		s.refused = append(s.refused, to)
+	}
+}
+
+// await gives events in transit a moment to arrive: those that an account shows, and with --strict any.
+func (s *Search) await(ctx context.Context, q change.Query) {
+	var newest time.Time
+	for _, a := range s.accounts.listed {
+		if len(a.Entries) > 0 && a.Entries[0].At.After(newest) {
+			newest = a.Entries[0].At.Add(time.Second) // the history rounds it down
+		}
+	}
+	lacksWriter := func(a *audit.Account) bool { return a.OutOfBand && len(a.Writers) == 0 }
+	if s.Strict || slices.ContainsFunc(s.accounts.listed, lacksWriter) {
+		newest = s.Now
+	}
+	if !q.End.IsZero() && q.End.Before(newest) {
+		newest = q.End
+	}
+	if source, isDelayed := s.Source.(audit.Awaiter); isDelayed {
+		source.Await(ctx, newest)
+	}
+}
+
 // coverageOf returns all that is known about the coverage of a range.
 func (s *Search) coverageOf(from, until time.Time) coverage.Coverage {
 	c := s.coverage.Within(from, until)
 	for _, span := range s.unchecked {
 		c.Exclude(span)
+	}
+	if len(s.refused) > 0 {
+		c.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "completeness was not checked, because you lack the permission to " + strings.Join(s.refused, ", and to ")})
 	}
 	return c
 }
@@ -77,6 +108,12 @@ func (s *Search) enforceStrict(c coverage.Coverage) error {
 func (s *Search) nothing(c coverage.Coverage) string {
 	if c.From.Before(s.archiveStart) {
 		c.From = s.archiveStart
+	}
+	if end := cmp.Or(s.coverage.End, s.Now); c.Until.After(end) || c.Until.IsZero() && !s.coverage.End.IsZero() {
+		c.Until = end
+	}
+	if c.From.After(cmp.Or(c.Until, s.Now)) {
+		return "No match so far: the time from " + cli.When(c.From, s.Now) + " on cannot be checked yet."
 	}
 	period := "found"
 	switch {

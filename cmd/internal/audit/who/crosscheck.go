@@ -42,9 +42,11 @@ type CheckOptions struct {
 	// Lookup returns the history of an account that the listing mentions, or nil. It is nil for log files.
 	Lookup func(namespace, credential string) *audit.Account
 	// Newest is the time after which the source has nothing, if that is known.
-	Newest   time.Time
-	Now      time.Time
-	Deadline time.Duration
+	Newest time.Time
+	// Watermark is where the answer ends, if later events may be in transit.
+	Watermark time.Time
+	Now       time.Time
+	Deadline  time.Duration
 }
 
 // An account is a history with the changes that its entries may be.
@@ -194,6 +196,9 @@ func (c *Checker) find(a *account, entry *audit.Entry) {
 		return
 	}
 	c.insert(c.rowOf(a.Account, entry))
+	if inTransit := !c.Watermark.IsZero() && entry.At.After(c.Watermark.Add(-ledger.ClockSkew)); inTransit {
+		return
+	}
 	span := entry.Span(a.Namespace+"/"+a.Name, c.Now, c.Deadline)
 	if !c.Newest.IsZero() && span.From.After(c.Newest) && span.From.After(c.latest) { // nothing has arrived since
 		if span.Until = (time.Time{}); span.Cause == coverage.MissingChange {
@@ -285,7 +290,7 @@ func (c *Checker) conclude(r *Row) {
 // lacks reports whether a part of a period is not covered.
 func (c *Checker) lacks(from, until time.Time) bool {
 	_, found := c.Coverage.Explain(from, until)
-	return found
+	return found || !c.Watermark.IsZero() && from.After(c.Watermark)
 }
 
 // reaches reports whether the history would list an operation of that time.

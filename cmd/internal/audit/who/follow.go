@@ -51,9 +51,8 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 			s.Warn("The query failed and will be retried: %s", cli.ErrorText(err))
 		default:
 			news := s.unreported(s.coverageOf(q.Start, q.End))
-			if !s.coverage.Behind { // a change that has not arrived yet is what --follow waits for
-				news.Missing = slices.DeleteFunc(news.Missing, func(span coverage.Span) bool { return span.Cause == coverage.Behind })
-			}
+			// A change that has not arrived yet is what --follow waits for.
+			news.Missing = slices.DeleteFunc(news.Missing, func(span coverage.Span) bool { return span.Cause == coverage.Behind })
 			s.report(news)
 			if err := s.printNew(changes, printed); err != nil {
 				return err

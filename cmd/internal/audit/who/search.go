@@ -36,6 +36,8 @@ type Search struct {
 	coverage     audit.Coverage  // of the source, at all times
 	archiveStart time.Time       // replaces the default --since on a younger installation
 	unchecked    []coverage.Span // reported with the coverage, but no evidence that anything is missing
+	refused      []string        // the permissions that the caller lacks
+	sealsRefused bool            // one of them is for the keys
 	accounts     accounts
 
 	lines  []line          // of the table, which is printed at the end
@@ -60,7 +62,7 @@ func (s *Search) Warn(format string, a ...any) {
 // eachChange calls handle with the changes that the flags select, newest first.
 func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*Row) error) error {
 	o := attribution.JoinOptions{Now: s.Now, Deadline: s.Deadline}
-	check := CheckOptions{Start: q.Start, End: q.End, Coverage: &s.coverage.Coverage, Newest: s.coverage.Newest, Now: s.Now, Deadline: s.Deadline}
+	check := CheckOptions{Start: q.Start, End: q.End, Coverage: &s.coverage.Coverage, Newest: s.coverage.Newest, Watermark: s.coverage.End, Now: s.Now, Deadline: s.Deadline}
 	if s.accounts.lookup != nil {
 		check.Listed, check.Lookup = s.accounts.listed, s.accounts.lookup
 		o.Account = func(e *event.Event) *attribution.Account {
@@ -111,7 +113,7 @@ func (s *Search) wantsChange(c *attribution.Change) bool {
 
 // show prints a change, or adds it to the table.
 func (s *Search) show(c *Row) error {
-	if len(s.Logs) == 0 && c.Signature == "" && !c.HistoryOnly {
+	if len(s.Logs) == 0 && c.Signature == "" && !c.HistoryOnly && !s.sealsRefused {
 		s.Warn("Signatures were not checked: no public key is available. Pass --public-key to check them.")
 	}
 	if len(s.Logs) > 0 && c.Effect == attribution.EffectFailed {
@@ -178,12 +180,16 @@ func (s *Search) Answer(ctx context.Context, q change.Query) error {
 		return err
 	}
 	s.readAccounts(ctx, true)
+	s.await(ctx, q)
 	count := 0
 	namespaces, searched, err := s.list(ctx, q, func(*attribution.Change) bool { count++; return count == s.Limit })
 	if err != nil {
 		return err
 	}
 	s.report(searched)
+	if note := s.coverage.EndNote(q.End, s.Now); note != "" {
+		s.Warn("%s", note)
+	}
 	withState := s.Credential != "" && s.Output == "table" && s.By == "" && s.Token == "" && !s.Denied && s.Until == "" && len(s.Operations) == 0
 	if count == 0 {
 		fmt.Fprintln(s.Progress, s.nothing(searched))

@@ -28,6 +28,7 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 	if s.files == nil {
 		at("querying VictoriaLogs …")
 	}
+	s.await(ctx, q)
 	covered, err := s.Source.Requests(ctx, audit.RequestQuery{
 		Start: q.Start, End: q.End, Now: s.Now, Namespace: s.Namespace, Secret: s.Secret,
 		Sender: s.By[strings.LastIndexByte(s.By, '/')+1:], NeedsReads: wantsReads,

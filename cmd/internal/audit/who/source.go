@@ -33,7 +33,6 @@ func (s *Search) connect(ctx context.Context) (err error) {
 			settings.PortForward)
 	}
 	if audit.IsForbidden(unreachable) { // a tenant may still read credentials
-		s.Warn("Cannot read mintlog's APIService, so mintlog is assumed to run in the namespace mintlog.")
 		unreachable = nil
 	}
 	if unreachable == nil {
@@ -58,7 +57,11 @@ func (s *Search) connect(ctx context.Context) (err error) {
 }
 
 func (s *Search) readSeals(ctx context.Context) {
-	if err := s.cluster.ReadSeals(ctx); err != nil && s.view != nil {
+	switch err := s.cluster.ReadSeals(ctx); {
+	case audit.IsForbidden(err):
+		s.sealsRefused = true
+		s.lacksPermission("get the mintlog-seals ConfigMap in the namespace " + s.OwnNamespace + ", which has the gaps and the keys for signatures")
+	case err != nil && s.view != nil:
 		s.notChecked("cannot read the mintlog-seals ConfigMap, so gaps and removed batches are unknown", err)
 	}
 }

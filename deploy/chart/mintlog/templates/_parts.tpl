@@ -23,6 +23,9 @@
 - --log-level={{ .root.Values.logLevel }}
 {{ include "mintlog.houseArguments" .root }}
 - --own-user={{ include "mintlog.ownUsers" .root }}
+{{- with .root.Values.mint.attributionDeadline }}
+- --attribution-deadline={{ . }}
+{{- end }}
 {{ include "mintlog.natsArguments" . }}
 {{- end -}}
 

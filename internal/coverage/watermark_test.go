@@ -1,0 +1,93 @@
+package coverage
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// The time between two rounds is covered if every probe of both has arrived, in whatever order and however often, and
+// not if any of them is lost.
+func TestWatermarksOfLostProbes(t *testing.T) {
+	const rounds = 12
+	began := march(10, 0)
+	at := func(round, server int) time.Time {
+		return began.Add(time.Duration(round+1)*30*time.Second + time.Duration(server)*time.Millisecond)
+	}
+	for seed := range uint64(2000) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var arrived []Run
+		var whole [rounds]bool
+		number := int64(0)
+		for round := range rounds {
+			whole[round] = true
+			for server, servers := 0, 1+random.IntN(4); server < servers; server++ {
+				number++
+				probe := Probe{Series: began.Unix(), Number: number, Opens: server == 0, Closes: server == servers-1}
+				copies := []int{0, 1, 1, 1, 1, 1, 1, 1, 2}[random.IntN(9)]
+				arrived = append(arrived, slices.Repeat([]Run{probe.Run(at(round, server))}, copies)...)
+				whole[round] = whole[round] && copies > 0
+			}
+		}
+		random.Shuffle(len(arrived), func(i, j int) { arrived[i], arrived[j] = arrived[j], arrived[i] })
+		split := random.IntN(len(arrived) + 1) // between two archivers
+		w := NewWatermarks(slices.Concat(JoinRuns(arrived[:split]), JoinRuns(arrived[split:])), time.Time{})
+		w.RequiredFrom = began
+		for round := range rounds {
+			middle := at(round, 0).Add(15 * time.Second)
+			require.Equal(t, round+1 < rounds && whole[round] && whole[round+1], w.Covers(middle, middle), "seed %d, after round %d", seed, round)
+		}
+		require.Equal(t, whole[0], w.Covers(began.Add(time.Second), began.Add(time.Second)), "seed %d, before the first round", seed)
+		require.True(t, w.Covers(began.Add(-time.Hour), began), "seed %d, before the upgrade", seed)
+	}
+}
+
+func TestUnprobed(t *testing.T) {
+	ago := func(minutes float64) time.Time { return now.Add(-time.Duration(minutes * float64(time.Minute))) }
+	run := func(series, first int64, from, until float64) Run {
+		return Run{Series: series, First: first, Last: first + 5, From: ago(from), Until: ago(until)}
+	}
+	broken := []Run{run(1, 1, 60, 40), run(1, 10, 30, 1)}
+	hole := Span{From: ago(40), Until: ago(30)}
+	accepted := GapOfHole(hole)
+	accepted.AcceptedAt = now
+	for name, c := range map[string]struct {
+		runs      []Run
+		required  time.Time
+		gaps      []gap.Gap
+		overdue   []Span
+		watermark time.Time
+	}{
+		"healthy":                    {runs: []Run{run(1, 1, 60, 1)}, required: ago(60), watermark: ago(1)},
+		"silent":                     {runs: []Run{run(1, 1, 60, 3)}, required: ago(60), overdue: []Span{{From: ago(3)}}},
+		"upgraded, and never passed": {},
+		"new, and never passed":      {required: ago(60), overdue: []Span{{From: ago(60)}}},
+		"archiving enabled later":    {runs: []Run{run(1, 9, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(60), Until: ago(30)}}, watermark: ago(1)},
+		"lost":                       {runs: broken, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"lost before a rollback":     {runs: append(broken[:2:2], run(2, 1, 0.5, 0.1)), required: ago(0.5), overdue: []Span{hole}, watermark: ago(0.1)},
+		"a long pause":               {runs: []Run{run(1, 1, 60, 40), run(2, 7, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"overtaken":                  {runs: []Run{run(1, 1, 60, 1.5), run(1, 8, 0.5, 0.5)}, required: ago(60), watermark: ago(1.5)},
+		"a fast clock":               {runs: []Run{run(1, 1, 60, -5)}, required: ago(60), watermark: now},
+		"accepted":                   {runs: broken, required: ago(60), gaps: []gap.Gap{accepted}, watermark: ago(1)},
+		"replayed":                   {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(39.5), Until: ago(30.5), ClosedAt: now}}, watermark: ago(1)},
+		"replayed in part":           {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(35), Until: ago(30), ClosedAt: now}}, overdue: []Span{hole}, watermark: ago(1)},
+		"expired":                    {runs: []Run{run(1, 9, 10*24*60, 1)}, required: ago(20 * 24 * 60), watermark: ago(1)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), Gaps: c.gaps, Patience: 2 * time.Minute, Watermarks: NewWatermarks(c.runs, time.Time{})}
+			a.Watermarks.RequiredFrom = c.required
+			overdue, watermark := a.Unprobed()
+			for i, span := range overdue {
+				overdue[i] = Span{From: span.From, Until: span.Until}
+			}
+			assert.Equal(t, c.overdue, overdue)
+			assert.Equal(t, c.watermark, watermark)
+		})
+	}
+}

@@ -1,0 +1,161 @@
+package seals
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	discoveryclient "k8s.io/client-go/kubernetes/typed/discovery/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+)
+
+const (
+	probeTimeout = 2 * time.Second
+	// longestPause is how long the numbers of a series continue without a probe, as during a restart. After a longer pause
+	// a new series begins, and the pause is not covered.
+	longestPause = 5 * time.Minute
+)
+
+// A Prober sends the requests whose arrival in the archive proves that the audit log is being recorded. A Recorder runs it,
+// and stores its count in the ConfigMap, so that a restart cannot hide a lost probe.
+type Prober struct {
+	Config    *rest.Config
+	Namespace string        // mintlog's own
+	Interval  time.Duration // between two rounds
+	// Addresses are the host:port of each kube-apiserver. If there are none, those of the kubernetes Service are used.
+	Addresses []string
+
+	last    coverage.Probing          // which the ConfigMap may lack after a failed update
+	clients map[string]rest.Interface // by address; the empty one is Config's
+}
+
+// advance sends a round of probes if one is due, and updates the state. isNew says that no projector has run before.
+func (p *Prober) advance(ctx context.Context, state *coverage.Probing, isNew bool, now time.Time) error {
+	p.recall(state)
+	state.Interval = p.Interval
+	pause := now.Sub(state.SentAt).Abs()
+	if pause > longestPause { // the series is stored before it is used, so that replicas agree on it
+		state.Series, state.Sent, state.SentAt = now.Unix(), 0, now.UTC().Truncate(time.Second)
+		if isNew {
+			state.RequiredFrom = state.SentAt
+		}
+		return nil
+	}
+	if state.Sent > 0 && pause < p.Interval-interval/2 {
+		return nil
+	}
+	return p.sendRound(ctx, state, p.servers(ctx), now)
+}
+
+// sendRound probes each address that responds. The round ends with Config's server, which is the likeliest to.
+func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
+	before := state.Sent
+	for _, address := range append(slices.Clone(addresses), "") {
+		probe := coverage.Probe{Series: state.Series, Number: state.Sent + 1, Opens: state.Sent == before, Closes: address == ""}
+		if err = p.send(ctx, address, probe); err == nil {
+			state.Sent, state.SentAt = probe.Number, now.UTC().Truncate(time.Second)
+		}
+	}
+	p.last = *state
+	maps.DeleteFunc(p.clients, func(address string, _ rest.Interface) bool {
+		return address != "" && !slices.Contains(addresses, address)
+	})
+	if err != nil {
+		return fmt.Errorf("send a probe: %w", err)
+	}
+	return nil
+}
+
+// send returns nil if kube-apiserver has handled the probe, and so must have logged it with mintlog's username.
+func (p *Prober) send(ctx context.Context, address string, probe coverage.Probe) error {
+	client, err := p.client(address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	err = client.Patch(types.MergePatchType).Namespace(p.Namespace).Resource("secrets").Name(coverage.ProbeSecret).
+		Param("dryRun", metav1.DryRunAll).SetHeader("Audit-ID", probe.AuditID()).Body([]byte("{}")).MaxRetries(0).Do(ctx).Error()
+	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) { // the RBAC of releases before 0.5.0 forbids it
+		return nil
+	}
+	return err
+}
+
+// client connects to the address, but expects the certificate of Config's server.
+func (p *Prober) client(address string) (rest.Interface, error) {
+	if client := p.clients[address]; client != nil {
+		return client, nil
+	}
+	config := rest.CopyConfig(p.Config)
+	if address != "" {
+		config.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		}
+	}
+	client, err := corev1client.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	if p.clients == nil {
+		p.clients = map[string]rest.Interface{}
+	}
+	p.clients[address] = client.RESTClient()
+	return p.clients[address], nil
+}
+
+// servers returns the addresses to probe besides Config's: none if there is one kube-apiserver, or they cannot be read.
+func (p *Prober) servers(ctx context.Context) (addresses []string) {
+	if len(p.Addresses) > 0 {
+		return p.Addresses
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	client, err := discoveryclient.NewForConfig(p.Config)
+	if err != nil {
+		return nil
+	}
+	slice, err := client.EndpointSlices(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
+	if err != nil || len(slice.Endpoints) < 2 || len(slice.Ports) == 0 || slice.Ports[0].Port == nil {
+		return nil
+	}
+	for _, endpoint := range slice.Endpoints { // each has at least one address
+		addresses = append(addresses, net.JoinHostPort(endpoint.Addresses[0], strconv.Itoa(int(*slice.Ports[0].Port))))
+	}
+	return addresses
+}
+
+// probeAtExit sends a round while ingest may be stopping too. Those probes mark where it has to resume reading, so
+// they reveal a part of the log that is lost before the next start.
+func (r *Recorder) probeAtExit(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)
+	defer cancel()
+	configMap, err := r.ConfigMaps.Get(ctx, ConfigMapName, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	record, err := decode(configMap)
+	if err != nil || record.Probing.Sent == 0 {
+		return err
+	}
+	r.Prober.recall(&record.Probing)
+	return errors.Join(r.Prober.sendRound(ctx, &record.Probing, r.Prober.servers(ctx), time.Now()), r.store(ctx, configMap, record))
+}
+
+// recall adds the probes that this process has sent and could not record.
+func (p *Prober) recall(state *coverage.Probing) {
+	if p.last.Series == state.Series && p.last.Sent > state.Sent {
+		state.Sent, state.SentAt = p.last.Sent, p.last.SentAt
+	}
+}

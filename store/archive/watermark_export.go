@@ -1,0 +1,78 @@
+package archive
+
+import (
+	"maps"
+	"time"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+)
+
+// Reasons that concern probes.
+const (
+	ReasonNoProbe     Reason = "NoProbe"
+	ReasonUnprovenEnd Reason = "UnprovenEnd"
+)
+
+// DoubtOfHole returns the doubt about a period in which no probe got through.
+func DoubtOfHole(hole coverage.Span) Doubt {
+	return Doubt{Reason: ReasonNoProbe, Message: hole.Detail, First: hole.From, Last: hole.Until}
+}
+
+// An endProof selects the watermarks of an export that matter for its end. Only their signatures are checked.
+type endProof struct {
+	*checker
+	newest map[string]row // of each run
+	first  row            // of those that reach VerifyOptions.Until: it names the fewest batches beyond that
+}
+
+func (p *endProof) add(r row) error {
+	if key := claimedKey(r); key == nil || !p.trusts(key) {
+		return nil
+	}
+	w := parseWatermark(r)
+	if w.Last > parseWatermark(p.newest[r["run"]]).Last {
+		p.newest[r["run"]] = maps.Clone(r)
+	}
+	if !w.Until.Before(p.Until) && (p.first == nil || w.Until.Before(parseWatermark(p.first).Until)) {
+		p.first = maps.Clone(r)
+	}
+	return nil
+}
+
+// proveEnd returns why the export may lack events that were received before VerifyOptions.Until.
+func (c *checker) proveEnd(source rowSource) (doubts []Doubt, err error) {
+	p := endProof{checker: c, newest: map[string]row{}}
+	if err := source(watermarkRows, p.add); err != nil {
+		return nil, err
+	}
+	unproven := func(why string) []Doubt {
+		return []Doubt{{Reason: ReasonUnprovenEnd, Fatal: true, Message: "the end of the export is unproven: " + why}}
+	}
+	if !isSignedWatermark(p.first, c.cluster) {
+		return unproven("it has no signed watermark that reaches --until; export the log source " + watermarkSource + " too"), nil
+	}
+	highest := map[string]int{}
+	for _, l := range c.links {
+		if l.trusted {
+			highest[l.series] = max(highest[l.series], l.number)
+		}
+	}
+	for series, number := range parseWatermark(p.first).batches {
+		day := startOf(series)
+		if inRange := day.Before(c.Until) && day.Add(oneDay).After(c.Kept); inRange && highest[series] < number {
+			return unproven("it lacks batches of " + dayOf(series) + " that the watermark names; export whole UTC days"), nil
+		}
+	}
+	runs := []coverage.Run{parseWatermark(p.first).Run}
+	for _, r := range p.newest {
+		if isSignedWatermark(r, c.cluster) {
+			runs = append(runs, parseWatermark(r).Run)
+		}
+	}
+	for _, hole := range coverage.NewWatermarks(runs, time.Time{}).Holes() {
+		if hole.From.Before(c.Until) && hole.Until.After(c.Kept) {
+			doubts = append(doubts, DoubtOfHole(hole))
+		}
+	}
+	return doubts, nil
+}

@@ -1,0 +1,136 @@
+package attribution
+
+import (
+	"context"
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/projector/seals"
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
+	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+var strictRuns = flag.Int("strict-runs", 4, "how often TestWatermark runs who --strict and verify --strict under traffic")
+
+func TestWatermark(t *testing.T) {
+	c := &cluster{Sandbox: sandbox.Open(t, sandbox.Options{Apiservers: 2, NoControllerManager: true})}
+	require.NoError(t, c.ApplyManifest(t.Context(), "", []byte(operatorBinding)))
+	server, err := c.Serve(t.Context(), shortDeadline)
+	require.NoError(t, err)
+	a := c.minted(t, "probed")
+	mintlog := func(line string) (string, error) {
+		out, err := c.Command(t.Context(), operator, "mintlog", strings.Fields(line)...).CombinedOutput()
+		return string(out), err
+	}
+	eventually := func(t *testing.T, line, text string, succeeds bool) (out string) {
+		wait.True(t, func() bool {
+			var err error
+			out, err = mintlog(line)
+			t.Logf("mintlog %s: %v\n%s", line, err, out)
+			return strings.Contains(out, text) && succeeds == (err == nil)
+		}, line)
+		return out
+	}
+	eventually(t, "verify --strict", "The check ends at", true)
+
+	t.Run("--strict succeeds under traffic", func(t *testing.T) {
+		traffic, stop := context.WithCancel(t.Context())
+		var minting, asking sync.WaitGroup
+		minting.Go(func() {
+			for tick := time.Tick(time.Second); traffic.Err() == nil; <-tick {
+				call := jane
+				call.Path = a.credential + "/mint"
+				_, err := c.Mint(t.Context(), call)
+				assert.NoError(t, err)
+			}
+		})
+		for _, line := range []string{"who --strict", "verify --strict"} {
+			for range 4 {
+				asking.Go(func() {
+					for range *strictRuns / 4 {
+						out, err := mintlog(line)
+						assert.NoError(t, err, "%s:\n%s", line, out)
+						assert.Regexp(t, `The (answer|check) ends at `, out)
+					}
+				})
+			}
+		}
+		asking.Wait()
+		stop()
+		minting.Wait()
+	})
+
+	t.Run("no answer shows a probe", func(t *testing.T) {
+		for _, log := range c.AuditLogs() {
+			text, err := os.ReadFile(log)
+			require.NoError(t, err)
+			require.Contains(t, string(text), coverage.ProbeSecret)
+		}
+		assert.Empty(t, victorialogs.Ask(t, c.VictoriaLogsURL(), `"mintlog-probe"`))
+		for _, question := range []string{"who", "who --denied", "who secret/*", "who secret/* --denied"} {
+			out, err := mintlog(question + " --log " + c.AuditLog(0))
+			require.NoError(t, err, out)
+			assert.NotContains(t, out, "mintlog-probe", question)
+		}
+	})
+
+	t.Run("no answer extends into the future", func(t *testing.T) {
+		out, err := mintlog("who --strict --by nobody --until 2200-01-01")
+		require.NoError(t, err, out)
+		assert.Contains(t, out, "The answer ends at ")
+		assert.NotContains(t, out, "2200")
+	})
+
+	t.Run("a tenant gets one line about permissions", func(t *testing.T) {
+		out, err := c.run(t, sandbox.Jane, "mintlog who")
+		require.NoError(t, err, out)
+		assert.Regexp(t, `^Not covered: .* you lack the permission to get the mintlog-seals ConfigMap.*\nWHEN `, out)
+	})
+
+	t.Run("an export proves its end", func(t *testing.T) {
+		record, err := seals.Read(t.Context(), c.Kubernetes(operator, 0).CoreV1().ConfigMaps(sandbox.Namespace))
+		require.NoError(t, err)
+		file, until := filepath.Join(t.TempDir(), "rows.json"), time.Now().UTC().Format(time.RFC3339Nano)
+		verify := "verify --strict --export " + file + " --public-key " + archive.EncodePublicKey(record.Keys[0])
+		export := func(filter string) {
+			require.NoError(t, os.WriteFile(file, []byte(victorialogs.Ask(t, c.VictoriaLogsURL(), filter)), 0o600))
+		}
+		wait.For(t, func() error {
+			export("*")
+			_, err := mintlog(verify + " --until " + until)
+			return err
+		})
+		export("-log_source:=mintlog_watermark")
+		eventually(t, verify+" --until "+until, "the end of the export is unproven", false)
+		eventually(t, verify, "The end of the export is unproven", true)
+	})
+
+	t.Run("the log of one kube-apiserver is not read", func(t *testing.T) {
+		require.NoError(t, server.Stop())
+		arguments := slices.DeleteFunc(append(c.AllArguments(), shortDeadline), func(argument string) bool { return argument == "--audit-log="+c.AuditLog(1) })
+		server, err = c.Run(t.Context(), "half-deaf", c.Binary(), append(arguments, c.ProbeArguments()...)...)
+		require.NoError(t, err)
+		eventually(t, "who --strict --by nobody", "to now: no newer probe has got through", false)
+		eventually(t, "verify --strict", "no newer probe has got through", false)
+		eventually(t, "doctor", "probes are sent, but the last one that reached the archive is", false)
+	})
+
+	t.Run("late probes restore coverage", func(t *testing.T) {
+		require.NoError(t, server.Stop())
+		_, err := c.RunAll(t.Context(), shortDeadline)
+		require.NoError(t, err)
+		eventually(t, "who --strict --by nobody", "Nothing between", true)
+	})
+}
