@@ -178,6 +178,14 @@ groups:
           summary: An event has waited {{ $value | humanizeDuration }} for VictoriaLogs
           description: The {{ $labels.consumer }} consumer cannot archive it. The stream retains events until then and can fill up.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivebehind
+      - alert: MintlogWatermarkStale
+        expr: time() - max by (cluster) (mintlog_archive_watermark_timestamp_seconds) > 1800
+        for: 30m
+        labels: {severity: warning, service: mintlog}
+        annotations:
+          summary: Probes do not get through the audit log to the archive
+          description: The time since the last one is not covered, so the archive may lack password changes.
+          runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogwatermarkstale
       - alert: MintlogStreamNearlyFull
         expr: max by (cluster) (mintlog_stream_events_bytes) / max by (cluster) (mintlog_stream_events_max_bytes) > 0.8
         for: 5m

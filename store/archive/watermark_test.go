@@ -30,15 +30,13 @@ type probedArchive struct {
 }
 
 func newProbedArchive(t *testing.T) *probedArchive {
-	p := &probedArchive{T: t, stream: openStream(t, t.TempDir()), began: time.Now().UTC().Add(-time.Hour).Truncate(time.Second)}
-	p.start()
-	return p
+	return &probedArchive{T: t, stream: openStream(t, t.TempDir()), began: time.Now().UTC().Add(-time.Hour).Truncate(5 * time.Minute)}
 }
 
 // start runs an archiver on an empty VictoriaLogs.
 func (p *probedArchive) start() {
 	p.archive = New(victorialogs.Start(p.T).URL, DefaultCluster, nil)
-	_, p.stop = startArchiver(p.T, ArchiverOptions{Archive: p.archive, Stream: p.stream, Own: attribution.Components([]string{proberUser})})
+	_, p.stop = startArchiver(p.T, ArchiverOptions{Archive: p.archive, Stream: p.stream, Batch: 2, Own: attribution.Components([]string{proberUser})})
 }
 
 func (p *probedArchive) at(number int64) time.Time {
@@ -79,8 +77,10 @@ func TestWatermark(t *testing.T) {
 	p := newProbedArchive(t)
 
 	t.Run("follows the events before it", func(t *testing.T) {
-		list := mints(0, 3000)
-		p.pass(1, list...)
+		list := mints(0, 100)
+		require.NoError(t, p.stream.Publish(t.Context(), append(list, p.probe(1))))
+		p.start()
+		p.pass(1)
 		assert.Len(t, query(t, p.archive, Query{}), len(list), "every event, and no probe")
 		assert.True(t, p.coversAfter(0))
 		assert.False(t, p.coversAfter(1))
@@ -137,6 +137,7 @@ func TestWatermark(t *testing.T) {
 func TestExportEnd(t *testing.T) {
 	t.Parallel()
 	p := newProbedArchive(t)
+	p.start()
 	mintAt := func(i int, at time.Time) event.Event {
 		e := mintEvent(i)
 		e.RequestReceivedTimestamp, e.StageTimestamp = at, at

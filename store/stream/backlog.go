@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// backlogKey is in the bucket of gaps because the projector may read that, but not the archiver's consumers.
+	// backlogKey is in the bucket of gaps because a replay may read that, but not the archiver's consumers.
 	backlogKey      = "backlog"
 	backlogInterval = 5 * time.Second
 	// backlogMargin allows for events behind the oldest waiting one that were received before it.
