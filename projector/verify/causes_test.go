@@ -74,8 +74,10 @@ func newWorld(t *testing.T) *world {
 }
 
 // mint adds a ledger entry and returns its events: the reception, the commit and the final one.
-func (w *world) mint(hours int) []event.Event {
-	request := auditlog.Mint(hoursLater(hours), len(w.book.Entries))
+func (w *world) mint(hours int) []event.Event { return w.mintAt(hoursLater(hours)) }
+
+func (w *world) mintAt(at time.Time) []event.Event {
+	request := auditlog.Mint(at, len(w.book.Entries))
 	w.book = w.book.Append(ledger.Entry{
 		ID: fmt.Sprintf("%032d", len(w.book.Entries)), Operation: ledger.Mint, At: request.RequestReceivedTimestamp, AuditID: request.AuditID,
 		Caller: w.book.CallerDigest(request.AuditID, "jane"), Stored: w.book.StoredDigest(request.AuditID, nil),

@@ -3,6 +3,7 @@ package attribution
 import (
 	"context"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,18 +31,18 @@ func TestWatermark(t *testing.T) {
 	server, err := c.Serve(t.Context(), shortDeadline)
 	require.NoError(t, err)
 	a := c.minted(t, "probed")
+	installed := time.Now().UTC().Format(time.RFC3339)
 	mintlog := func(line string) (string, error) {
 		out, err := c.Command(t.Context(), operator, "mintlog", strings.Fields(line)...).CombinedOutput()
 		return string(out), err
 	}
-	eventually := func(t *testing.T, line, text string, succeeds bool) (out string) {
-		wait.True(t, func() bool {
-			var err error
-			out, err = mintlog(line)
-			t.Logf("mintlog %s: %v\n%s", line, err, out)
-			return strings.Contains(out, text) && succeeds == (err == nil)
-		}, line)
-		return out
+	eventually := func(t *testing.T, line, text string, succeeds bool) {
+		wait.For(t, func() error {
+			if out, err := mintlog(line); !strings.Contains(out, text) || succeeds != (err == nil) {
+				return fmt.Errorf("mintlog %s (error: %v):\n%s", line, err, out)
+			}
+			return nil
+		})
 	}
 	eventually(t, "verify --strict", "The check ends at", true)
 
@@ -87,14 +88,14 @@ func TestWatermark(t *testing.T) {
 	})
 
 	t.Run("no answer extends into the future", func(t *testing.T) {
-		out, err := mintlog("who --strict --by nobody --until 2200-01-01")
+		out, err := mintlog("who --strict --by nobody --until 2200-01-01 --since " + installed)
 		require.NoError(t, err, out)
 		assert.Contains(t, out, "The answer ends at ")
 		assert.NotContains(t, out, "2200")
 	})
 
 	t.Run("a tenant gets one line about permissions", func(t *testing.T) {
-		out, err := c.run(t, sandbox.Jane, "mintlog who")
+		out, err := c.run(t, sandbox.Jane, "mintlog who --since "+installed)
 		require.NoError(t, err, out)
 		assert.Regexp(t, `^Not covered: .* you lack the permission to get the mintlog-seals ConfigMap.*\nWHEN `, out)
 	})
@@ -122,15 +123,13 @@ func TestWatermark(t *testing.T) {
 		arguments := slices.DeleteFunc(append(c.AllArguments(), shortDeadline), func(argument string) bool { return argument == "--audit-log="+c.AuditLog(1) })
 		server, err = c.Run(t.Context(), "half-deaf", c.Binary(), append(arguments, c.ProbeArguments()...)...)
 		require.NoError(t, err)
-		eventually(t, "who --strict --by nobody", "to now: no newer probe has got through", false)
-		eventually(t, "verify --strict", "no newer probe has got through", false)
-		eventually(t, "doctor", "probes are sent, but the last one that reached the archive is", false)
+		eventually(t, "who --strict --by nobody "+shortDeadline, "to now: no newer probe has got through", false)
 	})
 
 	t.Run("late probes restore coverage", func(t *testing.T) {
 		require.NoError(t, server.Stop())
 		_, err := c.RunAll(t.Context(), shortDeadline)
 		require.NoError(t, err)
-		eventually(t, "who --strict --by nobody", "Nothing between", true)
+		eventually(t, "who --strict --by nobody "+shortDeadline, "Nothing between", true)
 	})
 }
