@@ -2,6 +2,7 @@
 package namedaccess
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	typedrbacv1 "k8s.io/client-go/kubernetes/typed/rbac/v1"
 
 	"github.com/mintlog/mintlog/store/event"
@@ -19,7 +21,7 @@ import (
 
 // Each of these roles is bound by a RoleBinding of the same name.
 const (
-	// ClusterRole allows reading the engines' objects. The admission policies apply wherever it is bound.
+	// ClusterRole allows reading the engines' objects. The admission policies apply wherever it is bound to the mint server.
 	ClusterRole   = "mintlog-named"
 	MintRole      = "mintlog-named-mint"
 	AccountsRole  = "mintlog-named-accounts"
@@ -65,6 +67,16 @@ func Command(namespace string, secrets ...string) string {
 	return fmt.Sprintf("mintlog enroll %s --accounts %s --add", namespace, strings.Join(Accounts(secrets), ","))
 }
 
+const notGranted = "mintlog has no access to the Secret"
+
+// NotGranted returns the API's message for a Secret that is missing from a namespace's grant.
+func NotGranted(namespace, secret string) string {
+	return fmt.Sprintf("%s %s: an administrator must run %q", notGranted, secret, Command(namespace, secret))
+}
+
+// IsNotGranted reports whether the API's message blames mintlog's grant, and not the caller's permissions.
+func IsNotGranted(message string) bool { return strings.Contains(message, notGranted) }
+
 // Granted returns the sorted names of the Secrets on which rules allow a verb, and whether they allow it on all Secrets.
 func Granted(rules []rbacv1.PolicyRule, verbs ...string) (names []string, all bool) {
 	has := func(values []string, wanted ...string) bool {
@@ -90,6 +102,24 @@ func Enrolled(ctx context.Context, roles typedrbacv1.RoleInterface) ([]string, e
 	}
 	names, _ := Granted(role.Rules, "watch")
 	return Accounts(names), nil
+}
+
+// Protects reports whether a RoleBinding is the one by which the admission policies recognize a namespace, and applies to
+// the ServiceAccount. They check the mint server's permissions, so a binding with other subjects protects nothing.
+func Protects(b *rbacv1.RoleBinding, serviceAccount types.NamespacedName) bool {
+	if b.Name != ClusterRole || b.RoleRef.Kind != "ClusterRole" || b.RoleRef.Name != ClusterRole {
+		return false
+	}
+	groups := []string{"system:authenticated", "system:serviceaccounts", "system:serviceaccounts:" + serviceAccount.Namespace}
+	return slices.ContainsFunc(b.Subjects, func(s rbacv1.Subject) bool {
+		switch s.Kind {
+		case rbacv1.ServiceAccountKind:
+			return s.Name == serviceAccount.Name && cmp.Or(s.Namespace, b.Namespace) == serviceAccount.Namespace
+		case rbacv1.UserKind:
+			return s.Name == "system:serviceaccount:"+serviceAccount.Namespace+":"+serviceAccount.Name
+		}
+		return slices.Contains(groups, s.Name)
+	})
 }
 
 // Objects returns the Roles and RoleBindings that grant the Secrets, of which there must be at least one. The chart's

@@ -131,3 +131,16 @@ func TestGrantDuringTheRemovalDelay(t *testing.T) {
 	require.NoError(t, err)
 	assert.True(t, slices.Contains(role.Rules[0].ResourceNames, "orders.green.account"))
 }
+
+func TestLoginOfUnknownFormat(t *testing.T) {
+	ns := tenant(t, "set-unknown-format")
+	define(t, "Unformatted", users)
+	_, err := admin().CoreV1().ConfigMaps(ns).Create(t.Context(), &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Name: namedaccess.LoginsRecord}, Data: map[string]string{"orders.green": ""},
+	}, metav1.CreateOptions{})
+	require.NoError(t, err)
+	run(t)
+	applySet(t, ns, "Unformatted", "orders", "blue", "green")
+	awaitSecret(t, ns, "orders.blue.account")
+	never(t, "the recorded login is seeded", func() bool { return secret(t, ns, "orders.green.account") != nil })
+}

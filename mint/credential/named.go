@@ -20,13 +20,9 @@ func whyMissing(cluster *informers.Cluster, namespace, credential string) string
 		return "there is no such account"
 	}
 	if grant.Excludes(secret) {
-		return "there is no such account, or " + notGranted(namespace, secret)
+		return "there is no such account, or " + namedaccess.NotGranted(namespace, secret)
 	}
 	return fmt.Sprintf("the Secret %s does not exist, or lacks the label %s", secret, accountsecret.Label)
-}
-
-func notGranted(namespace, secret string) string {
-	return fmt.Sprintf("mintlog has no access to the Secret %s: an administrator must run %q", secret, namedaccess.Command(namespace, secret))
 }
 
 // explainDenial replaces a denied read of a Secret that is not granted by name with what the caller can do about it.
@@ -38,5 +34,5 @@ func (m *minter) explainDenial(ctx context.Context, r request, release *informer
 		return err
 	}
 	return apierrors.NewForbidden(v1alpha1.Resource(event.Resource), r.credential,
-		fmt.Errorf("%s; nothing was written", notGranted(r.namespace, secretName(r.credential))))
+		fmt.Errorf("%s; nothing was written", namedaccess.NotGranted(r.namespace, secretName(r.credential))))
 }

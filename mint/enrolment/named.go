@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
@@ -107,21 +108,37 @@ func (e *Enroller) checkMove(ctx context.Context, namespace string, granted []st
 	if err != nil {
 		return fmt.Errorf("list the account Secrets of %s: %w", namespace, err)
 	}
+	roles, err := e.Client.RbacV1().Roles(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list the Roles of %s: %w", namespace, err)
+	}
+	var owners []metav1.OwnerReference
+	for _, role := range roles.Items { // a grant also names the accounts that have no Secret yet
+		if names, _ := namedaccess.Granted(role.Rules, "get"); isGrant(role) && slices.ContainsFunc(names, isAccountSecret) {
+			owners = append(owners, role.OwnerReferences...)
+		}
+	}
 	var missing []string
 	for _, s := range existing.Items {
-		if i := slices.IndexFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == accountsecret.HelmReleaseKind }); i >= 0 {
-			return fmt.Errorf("access by name serves only AccountSets, and the HelmRelease %s in %s has accounts: to stop serving them, run mintlog unenroll %s first",
-				s.OwnerReferences[i].Name, namespace, namespace)
-		}
-		if _, _, ok := accountsecret.Split(s.Name); ok && !slices.Contains(granted, s.Name) {
+		owners = append(owners, s.OwnerReferences...)
+		if isAccountSecret(s.Name) && !slices.Contains(granted, s.Name) {
 			missing = append(missing, s.Name)
 		}
+	}
+	if i := slices.IndexFunc(owners, func(o metav1.OwnerReference) bool { return o.Kind == accountsecret.HelmReleaseKind }); i >= 0 {
+		return fmt.Errorf("access by name serves only AccountSets, and the HelmRelease %s in %s has accounts: to stop serving them, run mintlog unenroll %s first",
+			owners[i].Name, namespace, namespace)
 	}
 	if len(missing) > 0 {
 		return fmt.Errorf("%s has other accounts, which could no longer be minted: add %s to --accounts, or run mintlog unenroll %s first",
 			namespace, strings.Join(namedaccess.Accounts(missing), ","), namespace)
 	}
 	return nil
+}
+
+func isAccountSecret(name string) bool {
+	_, _, ok := accountsecret.Split(name)
+	return ok
 }
 
 func (e *Enroller) writeRole(ctx context.Context, want *rbacv1.Role) (done string, err error) {
@@ -175,10 +192,16 @@ func (e *Enroller) addNamed(ctx context.Context, bindings []rbacv1.RoleBinding, 
 			rules[[2]string{role.Namespace, name}] = role.Rules
 		}
 	}
-	whole, guarded, bound := map[string]bool{}, map[string]bool{}, map[string][]rbacv1.PolicyRule{}
+	whole, guards, bound := map[string]bool{}, map[string]rbacv1.RoleBinding{}, map[string][]rbacv1.PolicyRule{}
 	for _, b := range bindings {
 		whole[b.Namespace] = whole[b.Namespace] || binds(b, MintRole) || binds(b, AccountsRole)
-		guarded[b.Namespace] = guarded[b.Namespace] || binds(b, namedaccess.ClusterRole)
+		if b.Name == namedaccess.ClusterRole {
+			guards[b.Namespace] = b
+		}
+	}
+	serves := func(namespace, serviceAccount string) bool {
+		guard := guards[namespace]
+		return !whole[namespace] && namedaccess.Protects(&guard, types.NamespacedName{Namespace: e.Identities.Namespace, Name: serviceAccount})
 	}
 	for _, b := range bindings {
 		if !bindsNamedRole(b) {
@@ -186,13 +209,13 @@ func (e *Enroller) addNamed(ctx context.Context, bindings []rbacv1.RoleBinding, 
 		}
 		n, ours := in(b.Namespace), false
 		bound[b.Namespace] = append(bound[b.Namespace], rules[[2]string{b.Namespace, b.RoleRef.Name}]...)
-		switch served := guarded[b.Namespace] && !whole[b.Namespace]; b.RoleRef.Name {
+		switch b.RoleRef.Name {
 		case namedaccess.MintRole:
 			e.holders(n, b, e.Identities.Mint, &ours)
-			n.Mint = n.Mint || ours && served
+			n.Mint = n.Mint || ours && serves(b.Namespace, e.Identities.Mint)
 		case namedaccess.AccountsRole:
 			e.holders(n, b, e.Identities.Accounts, &ours)
-			n.Accounts = n.Accounts || ours && served
+			n.Accounts = n.Accounts || ours && serves(b.Namespace, e.Identities.Accounts)
 		default:
 			e.holders(n, b, e.Identities.Projector, &ours)
 		}

@@ -85,6 +85,7 @@ type Cluster struct {
 
 	enrolling        sync.Mutex // orders changes of enrolments and namedRoles
 	namedRolesListed atomic.Bool
+	serviceAccount   *types.NamespacedName // set before the first enrollment is read
 
 	mu         sync.RWMutex
 	namespaces map[string]*namespace
@@ -140,6 +141,10 @@ func (c *Cluster) Run(ctx context.Context) error {
 		c.running.Go(func() { c.resyncUnwatchedGrants(ctx) })
 		clusterWide = append(clusterWide, c.roles, c.bindings)
 	}
+	serviceAccount := c.identify(ctx)
+	c.enrolling.Lock()
+	c.serviceAccount = serviceAccount
+	c.enrolling.Unlock()
 	if cache.WaitFor(ctx, "", clusterWide...) { // a namespace is incomplete without them
 		c.enrolments.start(ctx, c, c.withOlderEnrolments(bindings), c.reporter("RoleBindings"))
 	}

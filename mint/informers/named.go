@@ -4,12 +4,18 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/internal/watchprobe"
@@ -58,9 +64,35 @@ func (c *Cluster) isNamedBinding(b *rbacv1.RoleBinding) bool {
 // enrolledAs reports in which ways a namespace is enrolled.
 func (c *Cluster) enrolledAs(namespace string) (whole, byName bool) {
 	bindings := c.enrolments.list(namespace)
+	protected := c.serviceAccount == nil || slices.ContainsFunc(bindings, func(b *rbacv1.RoleBinding) bool {
+		return namedaccess.Protects(b, *c.serviceAccount)
+	})
 	all := len(bindings)
 	named := all - len(slices.DeleteFunc(bindings, c.isNamedBinding))
-	return all > named, named == 2
+	return all > named, named == 2 && protected
+}
+
+// identify finds this component's ServiceAccount, and retries until kube-apiserver responds. It returns nil for any other
+// kind of user, which can run only without the admission policies.
+func (c *Cluster) identify(ctx context.Context) (serviceAccount *types.NamespacedName) {
+	report := c.reporter("SelfSubjectReviews")
+	_ = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, listTimeout)
+		defer cancel()
+		review, err := c.client.AuthenticationV1().SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+		if err != nil {
+			report(err)
+			serviceAccount = &types.NamespacedName{} // if RBAC denies the review, whole enrollments are still served
+			return apierrors.IsForbidden(err), nil
+		}
+		serviceAccount = nil
+		if qualified, ok := strings.CutPrefix(review.Status.UserInfo.Username, "system:serviceaccount:"); ok {
+			namespace, name, _ := strings.Cut(qualified, ":")
+			serviceAccount = &types.NamespacedName{Namespace: namespace, Name: name}
+		}
+		return true, nil
+	})
+	return serviceAccount
 }
 
 // newNamedRoleMirror watches the Roles themselves, because kube-apiserver does not end a watch whose permission is removed.

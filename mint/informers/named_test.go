@@ -11,7 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -33,6 +35,7 @@ func TestWatchesByName(t *testing.T) {
 
 	var access denier
 	var watches, denials atomic.Int32
+	var removedWatch atomic.Pointer[http.Request]
 	config := mint(t)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return access.wrap(namespace, sandbox.RoundTripper(func(r *http.Request) (*http.Response, error) {
@@ -41,6 +44,8 @@ func TestWatchesByName(t *testing.T) {
 			case strings.Contains(selector, "orders.late"): // as if the authorizer had not seen the Role yet
 				denials.Add(1)
 				query.Del("fieldSelector")
+			case strings.Contains(selector, "orders.removed") && query.Has("watch"):
+				removedWatch.Store(r)
 			case strings.Contains(selector, name) && query.Has("watch"):
 				watches.Add(1)
 				query.Set("timeoutSeconds", "2")
@@ -70,6 +75,20 @@ func TestWatchesByName(t *testing.T) {
 		wait.True(t, func() bool { return denials.Load() > 1 }, "the list is retried")
 		assert.NoError(t, read())
 		assert.Equal(t, []string{name}, w.NamedAccess(namespace).Secrets)
+	})
+	t.Run("a removed name", func(t *testing.T) {
+		grant(t, "orders.blue", "orders.removed")
+		wait.True(t, func() bool { return removedWatch.Load() != nil }, "the name is watched")
+		grant(t, "orders.blue")
+		wait.True(t, func() bool { return removedWatch.Load().Context().Err() != nil }, "its watch is closed")
+	})
+	t.Run("without the admission policies", func(t *testing.T) {
+		_, err := admin().RbacV1().RoleBindings(namespace).Patch(t.Context(), namedaccess.ClusterRole, types.JSONPatchType,
+			[]byte(`[{"op":"remove","path":"/subjects/0"}]`), metav1.PatchOptions{})
+		require.NoError(t, err)
+		wait.True(t, func() bool { return apierrors.IsForbidden(read()) }, "the namespace is not served")
+		grant(t, "orders.blue")
+		wait.True(t, missing, "it is served again")
 	})
 	t.Run("revoked access", func(t *testing.T) {
 		access.set(true)

@@ -229,9 +229,10 @@ spec:
 ---
 # Source: mintlog/templates/policies.yaml
 # Restricts what the accounts controller may grant and to whom, and protects the annotations that record existing accounts.
-# It also restricts bindings to credentials-* Roles, which would outlive a Role and apply to its replacement, and
-# unenrollment, which would let a namespace admin forge Secrets and then enroll again. dyn() avoids type-check warnings for
-# fields that only one of the two resources has.
+# It also restricts bindings to credentials-* and mintlog-named-* Roles, which would outlive a Role and apply to its
+# replacement, and unenrollment, which would let a namespace admin forge Secrets and then enroll again. The rule for
+# mintlog-named-* applies in every namespace, because a binding can precede the enrollment. dyn() avoids type-check warnings
+# for fields that only one of the two resources has.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-grants}
@@ -248,6 +249,7 @@ spec:
     - name: by-the-accounts-role-or-with-a-record
       expression: >-
         request.userInfo.username == "system:serviceaccount:mintlog:accounts" ||
+        object != null && request.resource.resource == "rolebindings" && dyn(object).roleRef.kind == "Role" && dyn(object).roleRef.name in ["mintlog-named-accounts","mintlog-named-mint","mintlog-named-projector"] ||
         (object != null && ["credentials.cozystack.io/found","credentials.cozystack.io/first-sight","credentials.cozystack.io/values"].exists(k, k in object.metadata.?annotations.orValue({})) ||
         object != null && oldObject != null && ["credentials.cozystack.io/found","credentials.cozystack.io/first-sight","credentials.cozystack.io/values"].exists(k, k in oldObject.metadata.?annotations.orValue({})) ||
         object != null && request.resource.resource == "rolebindings" &&
@@ -293,6 +295,12 @@ spec:
         variables.isAccounts || object == null || request.resource.resource != "rolebindings" || variables.toTheProjector ||
         dyn(object).roleRef.kind != "Role" || !dyn(object).roleRef.name.startsWith("credentials-") || variables.mayGrantSecrets
       message: "a Role named credentials-* grants access to account Secrets: binding it to anyone but the projector requires get and patch on Secrets"
+      reason: Forbidden
+    - expression: >-
+        !(object != null && request.resource.resource == "rolebindings" && dyn(object).roleRef.kind == "Role" && dyn(object).roleRef.name in ["mintlog-named-accounts","mintlog-named-mint","mintlog-named-projector"]) ||
+        variables.subjects.all(s, s.kind == "ServiceAccount" && s.?namespace.orValue("") == "mintlog" &&
+        s.name == {"mintlog-named-accounts":"accounts","mintlog-named-mint":"mint","mintlog-named-projector":"projector"}[dyn(object).roleRef.name]) || variables.mayGrantSecrets
+      message: "a Role named mintlog-named-* grants access to account Secrets: binding it to anyone but its component requires get and patch on Secrets"
       reason: Forbidden
     - expression: >-
         !(oldObject != null && request.resource.resource == "rolebindings" && dyn(oldObject).roleRef.name in ["mintlog-mint", "mintlog-named"] && (object == null || dyn(object).?subjects != dyn(oldObject).?subjects)) || variables.breaksGlass ||

@@ -8,6 +8,11 @@
 {{- $mintMay := printf `authorizer.serviceAccount(%s, %s)` (toJson .Release.Namespace) (include "mintlog.serviceAccount" (dict "root" . "part" "mint") | toJson) }}
 {{- $enrolled := printf `(request.namespace == %s || %s.group("").resource("secrets").namespace(request.namespace).check("create").allowed() || %s.group("mintlog.github.io").resource("accountsets").namespace(request.namespace).check("serve").allowed())` (toJson .Release.Namespace) $mintMay $mintMay }}
 {{- $takesOut := `oldObject != null && request.resource.resource == "rolebindings" && dyn(oldObject).roleRef.name in ["mintlog-mint", "mintlog-named"] && (object == null || dyn(object).?subjects != dyn(oldObject).?subjects)` }}
+{{- $namedRoles := dict }}
+{{- range list "mint" "accounts" "projector" }}
+{{- $_ := set $namedRoles (printf "mintlog-named-%s" .) (include "mintlog.serviceAccount" (dict "root" $ "part" .)) }}
+{{- end }}
+{{- $bindsNamedRole := printf `object != null && request.resource.resource == "rolebindings" && dyn(object).roleRef.kind == "Role" && dyn(object).roleRef.name in %s` (keys $namedRoles | sortAlpha | toJson) }}
 {{- $breakGlass := "false" }}
 {{- with .Values.policies.breakGlassGroup }}
 {{- $breakGlass = printf "%s in request.userInfo.?groups.orValue([])" (toJson .) }}
@@ -194,9 +199,10 @@ metadata: {name: mintlog-account-secrets}
 spec: {policyName: mintlog-account-secrets, validationActions: [Deny, Audit]}
 ---
 # Restricts what the accounts controller may grant and to whom, and protects the annotations that record existing accounts.
-# It also restricts bindings to credentials-* Roles, which would outlive a Role and apply to its replacement, and
-# unenrollment, which would let a namespace admin forge Secrets and then enroll again. dyn() avoids type-check warnings for
-# fields that only one of the two resources has.
+# It also restricts bindings to credentials-* and mintlog-named-* Roles, which would outlive a Role and apply to its
+# replacement, and unenrollment, which would let a namespace admin forge Secrets and then enroll again. The rule for
+# mintlog-named-* applies in every namespace, because a binding can precede the enrollment. dyn() avoids type-check warnings
+# for fields that only one of the two resources has.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: mintlog-grants}
@@ -213,6 +219,7 @@ spec:
     - name: by-the-accounts-role-or-with-a-record
       expression: >-
         request.userInfo.username == {{ $accounts }} ||
+        {{ $bindsNamedRole }} ||
         (object != null && {{ toJson $record }}.exists(k, k in object.metadata.?annotations.orValue({})) ||
         object != null && oldObject != null && {{ toJson $record }}.exists(k, k in oldObject.metadata.?annotations.orValue({})) ||
         object != null && request.resource.resource == "rolebindings" &&
@@ -258,6 +265,12 @@ spec:
         variables.isAccounts || object == null || request.resource.resource != "rolebindings" || variables.toTheProjector ||
         dyn(object).roleRef.kind != "Role" || !dyn(object).roleRef.name.startsWith("credentials-") || variables.mayGrantSecrets
       message: "a Role named credentials-* grants access to account Secrets: binding it to anyone but the projector requires get and patch on Secrets"
+      reason: Forbidden
+    - expression: >-
+        !({{ $bindsNamedRole }}) ||
+        variables.subjects.all(s, s.kind == "ServiceAccount" && s.?namespace.orValue("") == {{ toJson .Release.Namespace }} &&
+        s.name == {{ toJson $namedRoles }}[dyn(object).roleRef.name]) || variables.mayGrantSecrets
+      message: "a Role named mintlog-named-* grants access to account Secrets: binding it to anyone but its component requires get and patch on Secrets"
       reason: Forbidden
     - expression: >-
         !({{ $takesOut }}) || variables.breaksGlass ||
