@@ -52,6 +52,8 @@ const (
 type cluster struct {
 	reads map[right]func() error
 
+	runsCozystack bool // read with the templates
+
 	apiService  *apiService       // nil: there is none
 	frontProxy  map[string]string // as kube-apiserver publishes it
 	kinds       map[string]string // when the accounts role first saw the block of each
@@ -155,8 +157,12 @@ func (d *Doctor) readRoles(ctx context.Context, c *cluster) error {
 
 // readTemplates finds where Cozystack makes account Secrets itself, under the names that mintlog uses. Most cannot.
 func (d *Doctor) readTemplates(ctx context.Context, c *cluster) error {
-	c.templates = map[string]bool{}
-	err := d.each(ctx, informers.DefinitionResource.GroupVersion().WithResource("credentialtemplates"), metav1.ListOptions{}, func(m *metav1.PartialObjectMetadata) {
+	err := d.client.Discovery().RESTClient().Get().AbsPath("/apis/core.cozystack.io").Do(ctx).Error()
+	if err != nil && !apierrors.IsNotFound(err) {
+		return err
+	}
+	c.runsCozystack, c.templates = err == nil, map[string]bool{}
+	err = d.each(ctx, informers.DefinitionResource.GroupVersion().WithResource("credentialtemplates"), metav1.ListOptions{}, func(m *metav1.PartialObjectMetadata) {
 		c.templates[m.Namespace] = true
 	})
 	if apierrors.IsNotFound(err) {

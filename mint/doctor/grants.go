@@ -112,11 +112,45 @@ func enrollAgain(e enrolment.Enrolment) string {
 	if !e.ByName {
 		return "mintlog enroll " + e.Namespace
 	}
-	accounts := strings.Join(namedaccess.Accounts(e.Secrets), ",")
 	if _, err := accountsecret.Names(namedaccess.Accounts(e.Secrets)); err != nil { // the Roles are missing, or were edited
-		accounts = "ACCOUNTS"
+		return "mintlog enroll " + e.Namespace + " --accounts ACCOUNTS, with all of its accounts"
 	}
-	return "mintlog enroll " + e.Namespace + " --accounts " + accounts
+	return namedaccess.Command(e.Namespace, e.Secrets...)
+}
+
+// narrowestEnrollment returns the command that serves a namespace's account Secrets: by name, unless a HelmRelease has one.
+func (c *cluster) narrowestEnrollment(namespace string) string {
+	var names []string
+	for _, s := range c.secrets {
+		if s.Namespace != namespace || !s.labelled || s.leaving {
+			continue
+		}
+		if slices.ContainsFunc(c.releases, func(r release) bool { return r.NamespacedName == s.release && !r.isSet }) {
+			return "mintlog enroll " + namespace
+		}
+		names = append(names, s.Name)
+	}
+	slices.Sort(names)
+	return namedaccess.Command(namespace, names...)
+}
+
+// judgeWidened reports the namespaces whose access by name is overridden, as when a Helm upgrade restores a whole enrollment.
+func (c *cluster) judgeWidened() []Finding {
+	named := map[string]bool{}
+	for _, b := range c.bindings {
+		named[b.Namespace] = named[b.Namespace] || b.Name == namedaccess.MintRole
+	}
+	var widened []string
+	for _, e := range c.enrolled {
+		if named[e.Namespace] && e.Mint && !e.ByName {
+			widened = append(widened, e.Namespace)
+		}
+	}
+	if len(widened) == 0 {
+		return nil
+	}
+	return []Finding{warn("remove them from the chart's enrolledNamespaces and run mintlog enroll NAMESPACE --accounts ACCOUNTS --add; if this is intended, delete their mintlog-named* RoleBindings",
+		"enrolled by name, but mintlog can read every Secret in: %s", some(widened))}
 }
 
 // granted are the Secrets that somebody may reach by grants, which name each.

@@ -111,7 +111,7 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(accounts)) {
 		if !in[namespace] && !c.templates[namespace] {
-			findings = append(findings, fail("mintlog enroll "+namespace+", or delete its account Secrets", "%s is not enrolled and has %d account Secrets: nobody can mint or read them", namespace, accounts[namespace]))
+			findings = append(findings, fail(c.narrowestEnrollment(namespace)+", or delete its account Secrets", "%s is not enrolled and has %d account Secrets: nobody can mint or read them", namespace, accounts[namespace]))
 		}
 	}
 	for namespace, number := range applications {
@@ -123,16 +123,37 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 		findings = append(findings, fail("run mintlog unenroll for these namespaces, or remove the CredentialTemplates from their charts",
 			"both Cozystack and mintlog manage account Secrets in: %s. The admission policies deny Cozystack's writes there, so its upgrade stops", some(both)))
 	}
+	findings = append(findings, c.judgeWidened()...)
+	findings = append(findings, c.judgeCozystackUpgrade()...)
 	if len(never) > 0 {
-		findings = append(findings, warn("mintlog enroll NAMESPACE, if they need accounts", "applications of served kinds in namespaces that are not enrolled: %s", some(never)))
+		findings = append(findings, warn("if they need accounts, run mintlog enroll NAMESPACE --accounts ACCOUNTS --add; HelmReleases need it without these flags", "applications of served kinds in namespaces that are not enrolled: %s", some(never)))
 	}
 	if len(idle) > 0 {
 		findings = append(findings, warn("mintlog unenroll NAMESPACE, unless you plan to add applications: the mint server can read every Secret there", "enrolled without an application of a served kind: %s", some(idle)))
 	}
 	if len(whole) == 0 {
-		return append(findings, warn("mintlog enroll NAMESPACE", "no namespace is enrolled"))
+		return append(findings, warn("mintlog enroll NAMESPACE --accounts ACCOUNTS --add, or without these flags to grant every Secret", "no namespace is enrolled"))
 	}
 	return append(findings, good("%d namespaces are enrolled", len(whole)))
+}
+
+// judgeCozystackUpgrade warns before Cozystack creates CredentialTemplates: by then its upgrade has already stopped.
+func (c *cluster) judgeCozystackUpgrade() []Finding {
+	if !c.runsCozystack {
+		return nil
+	}
+	var blocking []string
+	for _, e := range c.enrolled {
+		hasApplications := slices.ContainsFunc(c.releases, func(r release) bool { return r.Namespace == e.Namespace && !r.isSet })
+		if e.Mint && hasApplications && !c.templates[e.Namespace] {
+			blocking = append(blocking, e.Namespace)
+		}
+	}
+	if len(blocking) == 0 {
+		return nil
+	}
+	return []Finding{warn("before such an upgrade, run mintlog unenroll for these namespaces (docs/guides/install.md#upgrade-cozystack)",
+		"a Cozystack release that manages account Secrets itself would stop its upgrade at the admission policies in: %s", some(blocking))}
 }
 
 // judgeEnrolment is what is wrong with one. One for neither part is left of grants, which have a check of their own.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -82,14 +81,16 @@ func (f *enrolFlags) note() string {
 func enrollCommand() *cobra.Command {
 	f := enrolFlags{binds: true}
 	var accounts []string
-	var add bool
+	var add, yes bool
 	c := &cobra.Command{
 		Use:   "enroll NAMESPACE…",
 		Short: "Authorize mintlog to manage the accounts in namespaces",
 		Long: `With --accounts, enroll creates Roles that name exactly the Secrets of those
 accounts, and removes any wider access. mintlog then serves AccountSets and can
 read no other Secret in the namespace. This needs a cluster administrator, and
-is limited to 1,000 accounts per cluster.
+is limited to 1,000 accounts per cluster. Without --add, the list replaces the
+previous one. If an account that is declared or has a Secret would lose its
+grant, enroll asks on a terminal, and otherwise warns.
 
 Without it, enroll binds the mintlog-mint and mintlog-accounts ClusterRoles.
 mintlog then also serves HelmReleases, and can read every Secret there. You need
@@ -97,7 +98,7 @@ permission to write RoleBindings in the namespace, and either to bind these
 roles or to do what they grant.
 
 The command is idempotent.`,
-		Example: `  mintlog enroll shop --accounts orders.blue,orders.green
+		Example: `  mintlog enroll shop --accounts orders.blue,orders.green --add
   mintlog enroll shop --accounts orders.reports --add --dry-run -o yaml
   mintlog enroll tenant-acme tenant-beta`,
 		Args: func(c *cobra.Command, namespaces []string) error {
@@ -114,31 +115,32 @@ The command is idempotent.`,
 				return f.forEach(c, namespaces, func(e *enrolment.Enroller, ctx context.Context, namespace string) ([]enrolment.Change, error) {
 					changes, err := e.Enroll(ctx, namespace)
 					if named, _ := namedaccess.Enrolled(ctx, e.Client.RbacV1().Roles(namespace)); err == nil && len(named) > 0 { // reading Roles is optional
-						fmt.Fprintf(c.ErrOrStderr(), "warning: %s was enrolled by name, and this grants every Secret in it; to narrow it again, use --accounts\n", namespace)
+						fmt.Fprintf(c.ErrOrStderr(), "warning: %s was enrolled by name, and this grants every Secret in it; to narrow it again, use --accounts with --add\n", namespace)
 					}
 					return changes, err
 				})
 			}
 			return f.forEach(c, namespaces, func(e *enrolment.Enroller, ctx context.Context, namespace string) ([]enrolment.Change, error) {
-				var kept []string
-				if add {
-					var err error
-					if kept, err = namedaccess.Enrolled(ctx, e.Client.RbacV1().Roles(namespace)); err != nil {
-						return nil, err
-					}
+				review, err := reviewAccounts(ctx, e, namespace, accounts, add)
+				if err != nil {
+					return nil, err
 				}
-				granted := slices.Concat(accounts, kept)
-				changes, err := e.EnrollAccounts(ctx, namespace, granted)
+				asks := !yes && !f.dryRun && isTerminal(c.InOrStdin()) && isTerminal(c.ErrOrStderr())
+				if err := review.present(ctx, c.InOrStdin(), c.ErrOrStderr(), asks); err != nil {
+					return nil, err
+				}
+				changes, err := e.EnrollAccounts(ctx, namespace, review.granted)
 				if err == nil && f.output != "" {
-					err = printNamedAccess(c.OutOrStdout(), e.Identities, namespace, granted)
+					err = printNamedAccess(c.OutOrStdout(), e.Identities, namespace, review.granted)
 				}
 				return changes, err
 			})
 		},
 	}
 	f.Bind(c.Flags())
-	c.Flags().StringSliceVar(&accounts, "accounts", nil, "grant only the Secrets of these accounts, each as ACCOUNTSET.USER; replaces the previous list")
+	c.Flags().StringSliceVar(&accounts, "accounts", nil, "grant only the Secrets of these accounts, each as ACCOUNTSET.USER or as the name of its Secret; replaces the previous list")
 	c.Flags().BoolVar(&add, "add", false, "keep the accounts that are already granted by name")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before accounts lose their grant")
 	c.Flags().VarP(cli.Text{Value: &f.output, Check: cli.OneOf("yaml")}, "output", "o", "yaml: print the Roles and RoleBindings of --accounts")
 	return c
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
 )
@@ -145,6 +146,8 @@ func (c call) forbidden(err error) string {
 		return "Impersonation is not allowed: omit --as, or ask a cluster administrator for the impersonate verb."
 	case isNotEnrolled(err):
 		return "If " + printable.Name(c.namespace) + " is the right namespace, ask a platform administrator to enroll it."
+	case namedaccess.IsNotGranted(err.Error()):
+		return "" // the message has the fix, and the caller lacks nothing
 	case c.subresource != "":
 		return fmt.Sprintf("You need create on credentials/%s in %s.\nCheck: %s", c.subresource, printable.Name(c.namespace),
 			c.kubectl("auth", "can-i", "create", qualifiedResource, "--subresource="+c.subresource, "-n", c.namespace))
