@@ -17,7 +17,8 @@ func TestDeletedLoginIsForgottenOnlyIfNobodyKnowsItsPassword(t *testing.T) {
 	for _, operation := range []ledger.Operation{ledger.Create, ledger.Revoke, ledger.Mint} {
 		for _, overwritten := range []bool{false, true} {
 			secret := accountsecret.New(set, "orders.blue.account", "blue", nil)
-			require.NoError(t, accountsecret.Begin(secret, operation, []byte("stored"), "sha256", sight, rand.Reader))
+			require.NoError(t, accountsecret.Begin(secret, ledger.Create, []byte("stored"), "sha256", sight, rand.Reader))
+			secret.Annotations[ledger.OriginAnnotation] = operation.Origin()
 			if overwritten {
 				secret.Data["password"] = []byte("written directly")
 			}

@@ -88,7 +88,7 @@ func TestWatchesByName(t *testing.T) {
 		require.NoError(t, err)
 		wait.True(t, func() bool { return apierrors.IsForbidden(read()) }, "the namespace is not served")
 		grant(t, "orders.blue")
-		wait.True(t, missing, "it is served again")
+		wait.For(t, read)
 	})
 	t.Run("revoked access", func(t *testing.T) {
 		access.set(true)
