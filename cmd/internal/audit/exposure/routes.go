@@ -2,7 +2,6 @@ package exposure
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -62,7 +61,7 @@ var pastTense = map[string]string{"create": "created", "update": "changed", "pat
 func routeOf(e *event.Event) route {
 	o, resource := e.ObjectRef, resourceOf(e.ObjectRef)
 	r := route{object: object{Object, o.Namespace, strings.TrimSuffix(resource+"/"+o.Name, "/")}, access: cmp.Or(o.Subresource, pastTense[e.Verb], e.Verb)}
-	if appliedNew := e.Verb == "patch" && e.ResponseStatus != nil && e.ResponseStatus.Code == http.StatusCreated; appliedNew {
+	if appliedNew := e.Verb == "patch" && e.ResponseStatus != nil && e.ResponseStatus.Code == 201; appliedNew {
 		r.access = "created"
 	}
 	switch resource {
