@@ -1,0 +1,107 @@
+package planner
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mintlog/mintlog/internal/annotation"
+)
+
+// An Observation is what a run has read. The Secret did not change while the rest was read.
+type Observation struct {
+	Now         time.Time
+	Target      Target
+	Logins      [2]Login
+	Pods        []Pod      // those that have not terminated
+	PodsUnknown bool       // the caller may not list them
+	Workloads   []Workload // those of Request.Workloads that exist
+}
+
+// A Target is the Secret. A missing Secret is an empty one.
+type Target struct {
+	Record
+	Username    string
+	HasPassword bool
+	PasswordAt  time.Time // not before the last write of the password; zero if unknown
+	Modified    bool      // it no longer holds what was written for Active
+	Doubt       string    // another reason why its data may be invalid
+	Rollback    *Rollback
+}
+
+// A Rollback describes the copy of the data that an unfinished switch overwrote.
+type Rollback struct{ MintID, Username, Digest string }
+
+// A Login is one of the two credentials.
+type Login struct {
+	Password          // the newest operation
+	History  []string // the IDs of all operations
+	// Issued means that somebody may know the password. MayBeInUse also doubts restored accounts.
+	Issued, MayBeInUse           bool
+	Minted, Revoked, Overwritten bool
+	Unapplied                    string // why the engine has not applied the password, if it reports that
+}
+
+// Access is how a pod reads the login from the Secret.
+type Access int
+
+const (
+	NoAccess Access = iota
+	Mounted         // files, which it may or may not reload
+	Pinned          // environment variables or subPath, which never change in a running container
+)
+
+// A Pod is a possible client.
+type Pod struct {
+	Name         string
+	Owner        string // KIND/NAME, or empty
+	Restartable  bool   // the owner is of a kind that can be restarted
+	Access       Access
+	OnlyPassword bool   // it does not read the username
+	Declared     bool   // its annotation says that it keeps no login
+	Token        string // see Record.Token
+	Unscheduled  bool   // it has read nothing yet
+	Terminating  bool
+	Started      time.Time // not after its first read, in whole seconds
+	LastRead     time.Time // zero if it may read again
+}
+
+func (p *Pod) String() string {
+	if p.Owner == "" {
+		return "pod/" + p.Name
+	}
+	return "pod/" + p.Name + " of " + p.Owner
+}
+
+// restartedFor reports whether the pod's token shows that the Secret held the current password of l.
+func (p *Pod) restartedFor(l *Login) bool { return annotation.RestartedFor(p.Token, l.ID) }
+
+// A Workload is a Deployment, StatefulSet or DaemonSet.
+type Workload struct {
+	Name         string // KIND/NAME
+	Token        string // of its pod template
+	Reads        bool   // its pod template reads the login from the Secret
+	OnlyPassword bool   // but not the username
+	Paused       bool
+	Manual       bool   // its strategy does not replace every pod
+	Rollout      string // why the rollout is incomplete
+	Failed       bool   // the rollout exceeded its progress deadline
+}
+
+// Workloads returns the workloads that an observation must include.
+func (r *Request) Workloads(record *Record, pods []Pod) []string {
+	names := slices.Clone(r.Restart)
+	add := func(name string) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for _, name := range record.Restart {
+		add(name)
+	}
+	for i := range pods {
+		if p := &pods[i]; r.auto() && p.Restartable && p.Access != NoAccess && !p.Terminating {
+			add(p.Owner)
+		}
+	}
+	return names
+}
