@@ -95,6 +95,7 @@ or directly written password is revoked once that change is old enough.`,
 					return err
 				}
 			}
+			client.warnOfTargets(cmd.Context(), c.terminal, a)
 			if !yes && !a.dryRun {
 				question := fmt.Sprintf("Revoke the password of %s in %s? Clients that use it will be locked out.", printable.Name(a.credential), printable.Name(a.namespace))
 				if err := confirm(cmd.Context(), c.terminal, question); err != nil {

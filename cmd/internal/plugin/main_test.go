@@ -64,7 +64,9 @@ func newServer(t *testing.T) *server {
 	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		s.mu.Lock()
-		s.asked = append(s.asked, asked{r.Method, r.URL.Path, r.URL.Query(), r.Header, string(body)})
+		if !strings.HasSuffix(r.URL.Path, "/pods") { // only for a warning; see TestTargetWarning
+			s.asked = append(s.asked, asked{r.Method, r.URL.Path, r.URL.Query(), r.Header, string(body)})
+		}
 		answer := s.answers[r.Method+" "+r.URL.Path]
 		s.mu.Unlock()
 		if answer == nil {

@@ -201,6 +201,9 @@ func (m *minting) mint(ctx context.Context, c *client, t terminal, a call, given
 			return v1alpha1.MintStatus{}, r, err
 		}
 		a.conditional = a.conditional || r.preconditions != nil
+		if tries == 1 && !r.unused {
+			c.warnOfTargets(ctx, t, a)
+		}
 		if err := m.ask(ctx, c, t, a, r); err != nil {
 			return v1alpha1.MintStatus{}, r, err
 		}

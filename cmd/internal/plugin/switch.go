@@ -27,7 +27,13 @@ fails, the old login keeps working. Run the command again to resume, or add
 --abort to return to the old login.
 
 It refuses to mint or revoke a login that a running pod took from the Secret at
-startup. Open database sessions survive a revoke.
+startup. With --strict-pods that includes every pod that mounts the Secret. A pod
+that keeps no login can say so with the annotation
+mintlog.github.io/keeps-no-login=SECRET.
+
+With --leaked, it finishes or undoes earlier work, moves every workload that it
+can restart, names the other pods, and revokes the leaked login last. Open
+database sessions survive a revoke.
 
 If the engine's operator does not report which password it has applied, set
 --address for a login check, or --settle.
@@ -49,7 +55,8 @@ func newSwitch(c *connection) *cobra.Command {
 		Short: "Rotate between two logins without an outage",
 		Long:  switchHelp,
 		Example: `  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders
-  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --if-older 30d
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --strict-pods --if-older 30d
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --leaked orders.green
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --uri postgresql://orders-rw/orders --dry-run`,
 		Args: twoNames,
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
@@ -70,6 +77,8 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.StringVar(&s.options.Secret, "to-secret", "", "Secret that receives username and password. It is created if missing; other keys are kept.")
 	flags.StringSliceVar(&s.restart, "restart", nil, "Workload that uses the Secret: deploy/NAME, sts/NAME or ds/NAME. Repeat for each one, or use auto to find them from the running pods.")
 	flags.BoolVar(&s.options.Abort, "abort", false, "Return an unfinished switch to the previous login.")
+	flags.StringVar(&s.options.Leaked, "leaked", "", "Move all clients off this credential and revoke it, even if pods that cannot be restarted lose their login. Implies --restart auto.")
+	flags.BoolVar(&s.options.StrictPods, "strict-pods", false, "Assume that pods which mount the Secret do not reload it, unless they are annotated. Recommended.")
 	flags.StringVar(&s.ifOlder, "if-older", "", "Switch only if the password in the Secret is older than this, such as 12h or 30d. All checks run either way.")
 	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
 	flags.StringVar(&s.uri, "uri", "", "Also store this connection URI, with the username and password inserted.")
@@ -105,11 +114,13 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 		return usage("--settle must be positive and shorter than --timeout")
 	case given("restart") && len(s.restart) == 0:
 		return usage("--restart must not be empty")
+	case given("leaked") && credentialName(o.Leaked) == "":
+		return usage("--leaked must not be empty")
 	case given("uri-key") && !given("uri"):
 		return usage("--uri-key requires --uri")
 	}
 	o.Credentials = [2]string{credentialName(args[0]), credentialName(args[1])}
-	o.Idle, o.DryRun = credentialName(o.Idle), s.dryRun == "server"
+	o.Idle, o.Leaked, o.DryRun = credentialName(o.Idle), credentialName(o.Leaked), s.dryRun == "server"
 	for _, text := range s.restart {
 		if text == "auto" {
 			o.AutoRestart = true
@@ -161,8 +172,29 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 		fmt.Fprintln(t.err, printable.Escape(line))
 	}
 	err := rotation.Switch(ctx, c.config, s.options)
-	if _, explained := errors.AsType[*failure](err); explained || err == nil {
-		return err
+	if err == nil {
+		if s.options.Leaked != "" && !s.options.DryRun {
+			fmt.Fprintf(t.err, endSessions, printable.Name(s.options.Leaked))
+		}
+		return nil
+	}
+	f := s.explain(ctx, c, err, hint)
+	if leaked := s.options.Leaked; slices.Contains(s.options.Credentials[:], leaked) {
+		f.hint += fmt.Sprintf("\nThe leaked password may still work. To revoke it now and lock its clients out, run: kubectl credentials revoke -n %s %s",
+			printable.Name(c.namespace), printable.Name(leaked))
+	}
+	return f
+}
+
+const endSessions = `The leaked password of %s is revoked. A session that is still open can set a new one, so end that user's sessions on every instance:
+  PostgreSQL: SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'USER'
+  MySQL and MariaDB: KILL each of its connections in SHOW PROCESSLIST
+Then run this command again, and repeat both until no session is left.
+`
+
+func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint string) *failure {
+	if f, explained := errors.AsType[*failure](err); explained {
+		return f
 	}
 	if f := unfinishedWait(err, s.timeout, hint); f != nil {
 		return f
@@ -175,6 +207,7 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 		f.code, f.hint = exitUsage, hint+" Check which login has no clients, and name it with --idle."
 	case errors.Is(err, rotation.ErrConcurrent):
 		f.code, f.hint = exitConflict, "Another switch may be running. This one has stopped."
+	case api.IsTransient(err) && !errors.Is(err, context.DeadlineExceeded): // an outage that outlasted --timeout keeps its code
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		f.code = exitTime
 	}

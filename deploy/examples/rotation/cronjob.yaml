@@ -67,6 +67,7 @@ spec:
                 - orders.green
                 - --to-secret=orders-db
                 - --restart=deploy/orders
+                - --strict-pods
                 - --if-older=30d
                 - --address=orders-rw
                 - --tls-ca=/ca/ca.crt

@@ -41,6 +41,12 @@ type Options struct {
 	AutoRestart bool
 	// Abort returns an unfinished switch to the previous login instead of finishing it.
 	Abort bool
+	// Leaked names the credential whose password has leaked. The run finishes earlier work, moves every workload that it can
+	// restart to the other login, warns of the remaining pods and revokes this one last. It implies AutoRestart.
+	Leaked string
+	// StrictPods treats a pod that mounts the Secret like one that reads it at startup, unless the pod's
+	// mintlog.github.io/keeps-no-login annotation lists the Secret.
+	StrictPods bool
 	// Idle asserts that this credential has no clients, even though its password may be known.
 	Idle string
 	// IfOlder skips the switch while the password in the Secret is current and younger than this. All checks still run.
@@ -74,6 +80,10 @@ func (o Options) validate() error {
 		return invalid("the target must not be an account Secret")
 	case o.Idle != "" && !slices.Contains(o.Credentials[:], o.Idle):
 		return invalid("the idle login must be %s or %s", o.Credentials[0], o.Credentials[1])
+	case o.Leaked != "" && !slices.Contains(o.Credentials[:], o.Leaked):
+		return invalid("the leaked login must be %s or %s", o.Credentials[0], o.Credentials[1])
+	case o.Leaked != "" && (o.Abort || o.IfOlder > 0):
+		return invalid("--leaked must not be combined with --abort or --if-older")
 	case o.URI == nil:
 		return nil
 	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil:

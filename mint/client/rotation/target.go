@@ -10,46 +10,31 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
+	"net/url"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
 const (
-	stateAnnotation = "mintlog.github.io/switch"
+	stateAnnotation = "mintlog.github.io/switch" // holds a planner.Record
 	stateVersion    = 1
 	// Flux removes fields whose manager's name starts with "kubectl".
 	fieldManager = "mintlog-switch"
+	// rollbackKey is the key of the target Secret that holds a rollback while a switch can be aborted.
+	rollbackKey = ".mintlog-rollback"
 )
 
-// state is stored as JSON in an annotation of the target Secret.
-type state struct {
-	Version int `json:"version"`
-	// Active is the password in the Secret, and Previous the one it replaced.
-	Active   password `json:"active,omitzero"`
-	Previous password `json:"previous,omitzero"`
-	// Digest identifies the password that was written for Active. 0.3.0 does not set it.
-	Digest string `json:"digest,omitempty"`
-	// WrittenAt is when Active was written, by kube-apiserver's clock. It is taken from managedFields after that write, and
-	// stored with the next one.
-	WrittenAt time.Time `json:"writtenAt,omitzero"`
-	// Restart and Revoke are set from the update of the Secret until Previous is revoked. 0.3.0 sets only Restart.
-	Restart []string `json:"restart,omitempty"`
-	Revoke  bool     `json:"revoke,omitempty"`
-	// Aborted is set while an unfinished switch is being undone.
-	Aborted bool `json:"aborted,omitempty"`
-	// Claim is set from before the mint until the update of the Secret.
-	Claim claim `json:"claim,omitzero"`
+// A rollback is what a switch overwrote. Without it, the old password would exist only in running pods.
+type rollback struct {
+	MintID string            `json:"mintID"`
+	Data   map[string][]byte `json:"data"`
+	Digest string            `json:"digest,omitempty"`
 }
-
-func (s state) unfinished() bool { return len(s.Restart) > 0 || s.Revoke }
 
 // digest is salted with the ID of the mint. It must be stored only for minted passwords, which are too random to guess.
 func digest(mintID string, plaintext []byte) string {
@@ -58,118 +43,93 @@ func digest(mintID string, plaintext []byte) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// A claim entitles one run to mint a login and write it to the Secret.
-type claim struct {
-	Run      string   `json:"run"`
-	Replaces password `json:"replaces"`
-}
-
-// A password identifies one password of a credential without revealing it.
-type password struct {
-	Credential string    `json:"credential"`
-	Username   string    `json:"username"`
-	UID        types.UID `json:"uid,omitempty"`
-	ID         string    `json:"id,omitempty"`
-	Revision   int64     `json:"revision"`
-	At         time.Time `json:"at,omitzero"`
-}
-
-func passwordOf(c *v1alpha1.Credential) password {
-	p := password{Credential: c.Name, Username: c.Spec.Username, UID: c.UID, Revision: c.Status.Password.Revision}
-	if len(c.Status.History) > 0 {
-		p.ID, p.At = c.Status.History[0].ID, c.Status.History[0].At.UTC()
-	}
-	return p
-}
-
-// isCurrent reports whether c still has this password.
-func (p password) isCurrent(c *v1alpha1.Credential) bool {
-	return p.Credential == c.Name && p.ID == passwordOf(c).ID && !client.Overwritten(c)
-}
-
-// covers reports whether at most the claimant's own mint has changed c since the claim.
-func (cl claim) covers(c *v1alpha1.Credential) bool {
-	p := cl.Replaces
-	operations := c.Status.Password.Revision - p.Revision
-	sameAccount := p.UID == "" || p.UID == c.UID || // a restore changes the UID
-		slices.ContainsFunc(c.Status.History, func(o v1alpha1.Operation) bool { return o.ID == p.ID })
-	return p.Credential == c.Name && sameAccount && (operations == 0 || operations == 1) && !client.Overwritten(c)
-}
-
-// A target is one version of the target Secret. Its resourceVersion is empty if the Secret does not exist.
-type target struct {
-	secret   *corev1.Secret
-	state    state
-	modified bool // the Secret no longer holds what was written for state.Active
-}
-
-func (t target) password() []byte { return t.secret.Data[corev1.BasicAuthPasswordKey] }
-
 // passwordWriter returns the newest entry of managedFields that owns the password. Its time is not before the password's write.
-func (t target) passwordWriter() (writer metav1.ManagedFieldsEntry) {
-	writer.Time = &metav1.Time{}
-	for _, entry := range t.secret.ManagedFields {
-		if entry.Time != nil && entry.Time.After(writer.Time.Time) && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:password"`)) {
-			writer = entry
+func passwordWriter(secret *corev1.Secret) (manager string, at time.Time) {
+	for _, entry := range secret.ManagedFields {
+		if entry.Time != nil && entry.Time.After(at) && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:password"`)) {
+			manager, at = entry.Manager, entry.Time.Time
 		}
 	}
-	return writer
+	return manager, at
 }
 
-func (t target) username() string { return string(t.secret.Data[corev1.BasicAuthUsernameKey]) }
-
-func (s *switcher) readTarget(ctx context.Context) (target, error) {
+func (s *switcher) readSecret(ctx context.Context) (*corev1.Secret, error) {
 	secret, err := s.secrets.Get(ctx, s.Secret, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		return target{secret: &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.Secret}}}, nil
+		return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.Secret}}, nil
 	}
-	if err != nil {
-		return target{}, err
+	return secret, err
+}
+
+// targetOf describes the Secret without its passwords, and decodes its rollback into saved.
+func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Target, error) {
+	password := secret.Data[corev1.BasicAuthPasswordKey]
+	writer, writtenAt := passwordWriter(secret)
+	t := planner.Target{Username: string(secret.Data[corev1.BasicAuthUsernameKey]), HasPassword: len(password) > 0, PasswordAt: writtenAt}
+	if text, found := secret.Annotations[stateAnnotation]; found {
+		switch err := json.Unmarshal([]byte(text), &t.Record); {
+		case t.Version > stateVersion:
+			return t, fmt.Errorf("the %s annotation of secret/%s has version %d, which requires a newer release", stateAnnotation, o.Secret, t.Version)
+		case err != nil || t.Version != stateVersion:
+			return t, fmt.Errorf("the %s annotation of secret/%s is invalid: remove it to start over", stateAnnotation, o.Secret)
+		}
 	}
-	t := target{secret: secret}
-	text, found := secret.Annotations[stateAnnotation]
-	if !found {
-		return t, nil
+	if text, found := secret.Data[rollbackKey]; found {
+		t.Rollback = &planner.Rollback{} // an unreadable one belongs to no mint
+		if json.Unmarshal(text, saved) == nil {
+			t.Rollback = &planner.Rollback{MintID: saved.MintID, Username: string(saved.Data[corev1.BasicAuthUsernameKey]), Digest: saved.Digest}
+		}
 	}
-	err = json.Unmarshal([]byte(text), &t.state)
+	if t.Written() {
+		t.WrittenAt = cmp.Or(t.WrittenAt, writtenAt, t.Active.At).UTC()
+		if secret.CreationTimestamp.After(t.WrittenAt) { // restored from a backup
+			t.WrittenAt, t.TiesListed = secret.CreationTimestamp.UTC(), false
+		}
+	}
+	recorded := t.Active.Credential != ""
+	otherPassword := t.Digest != "" && t.Digest != digest(t.Active.ID, password)
+	t.Modified = recorded && (t.Active.Username != t.Username || !t.HasPassword || otherPassword)
+	dependsOnWriter := recorded && t.Digest == "" && len(secret.ManagedFields) > 0
 	switch {
-	case t.state.Version > stateVersion:
-		return t, fmt.Errorf("the %s annotation of secret/%s has version %d, which requires a newer release", stateAnnotation, s.Secret, t.state.Version)
-	case err != nil || t.state.Version != stateVersion:
-		return t, fmt.Errorf("the %s annotation of secret/%s is invalid: remove it to start over", stateAnnotation, s.Secret)
-	case t.state.Active.ID == "":
-		return t, nil
+	case dependsOnWriter && writer != fieldManager:
+		t.Doubt = fmt.Sprintf("its password was last written by %q, and the last switch recorded no digest to compare it with", writer)
+	case o.URI != nil && !hasLogin(string(secret.Data[o.URIKey]), t.Username, string(password)):
+		t.Doubt = fmt.Sprintf("its key %q does not hold a URI with the current login", o.URIKey)
 	}
-	active := t.state.Active
-	t.modified = active.Username != t.username() || len(t.password()) == 0 || t.state.Digest != "" && t.state.Digest != digest(active.ID, t.password())
-	if t.state.WrittenAt.IsZero() {
-		t.state.WrittenAt = cmp.Or(t.passwordWriter().Time.Time, active.At)
-	}
-	if secret.CreationTimestamp.After(t.state.WrittenAt) { // restored from a backup
-		t.state.WrittenAt = secret.CreationTimestamp.Time
-	}
-	t.state.WrittenAt = t.state.WrittenAt.UTC()
 	return t, nil
 }
 
-// readActive fails unless the Secret still holds the password.
-func (s *switcher) readActive(ctx context.Context, active password) (target, error) {
-	t, err := s.readTarget(ctx)
-	if err == nil && (t.state.Active.ID != active.ID || t.modified) {
-		err = ErrConcurrent
-	}
-	return t, err
+func hasLogin(uri, username, password string) bool {
+	parsed, err := url.Parse(uri)
+	return err == nil && parsed.User.String() == url.UserPassword(username, password).String()
 }
 
-// writeTarget stores the state and merges data into the Secret, provided that the Secret is unchanged since it was read.
+// publish writes the new login to the Secret and releases the claim, in one update.
+func (s *switcher) publish(ctx context.Context, seen *observation, step *planner.Step) (err error) {
+	record := step.Record
+	record.Digest = digest(record.Active.ID, []byte(s.plaintext))
+	data := s.data(record.Active.Username, s.plaintext)
+	if step.Rollback {
+		saved := rollback{MintID: record.Active.ID, Data: map[string][]byte{}, Digest: seen.Target.Digest}
+		for key := range data {
+			saved.Data[key] = seen.secret.Data[key]
+		}
+		if data[rollbackKey], err = json.Marshal(saved); err != nil {
+			return err
+		}
+	}
+	return s.writeTarget(ctx, seen.secret, record, step.Rollback, data)
+}
+
+// writeTarget stores the record and merges data into the Secret, provided that the Secret is unchanged since it was read.
 // A nil value removes its key.
-func (s *switcher) writeTarget(ctx context.Context, t target, data map[string][]byte, dryRun ...string) error {
-	t.state.Version = stateVersion
-	text, err := json.Marshal(t.state)
+func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, record planner.Record, keepRollback bool, data map[string][]byte, dryRun ...string) error {
+	record.Version = stateVersion
+	text, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}
-	secret := t.secret.DeepCopy()
+	secret = secret.DeepCopy()
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, stateAnnotation, string(text))
 	if secret.Data == nil {
 		secret.Data = map[string][]byte{}
@@ -177,7 +137,7 @@ func (s *switcher) writeTarget(ctx context.Context, t target, data map[string][]
 	maps.Copy(secret.Data, data)
 	maps.DeleteFunc(secret.Data, func(key string, _ []byte) bool {
 		value, given := data[key]
-		return given && value == nil || key == rollbackKey && !t.state.unfinished()
+		return given && value == nil || key == rollbackKey && !keepRollback
 	})
 	if secret.ResourceVersion == "" {
 		_, err = s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})

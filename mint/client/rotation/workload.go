@@ -6,18 +6,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
 // A Workload is a Deployment, StatefulSet or DaemonSet. Create one with ParseWorkload.
@@ -70,33 +69,37 @@ type workloadObject struct {
 	} `json:"status"`
 }
 
-// rollout returns why the rollout is incomplete, or "". While a failed rollout is being undone, its condition is outdated.
-func (o *workloadObject) rollout(undoing bool) (pending string, err error) {
+// rollout returns why the rollout is incomplete, or "".
+func (o *workloadObject) rollout() (pending string, failed bool) {
 	status := o.Status
 	if status.ObservedGeneration < o.Generation {
-		return "the rollout has not started", nil
+		return "the rollout has not started", false
 	}
 	for _, c := range status.Conditions {
-		if c.Type == appsv1.DeploymentProgressing && c.Reason == "ProgressDeadlineExceeded" && !undoing {
-			return "", fmt.Errorf("the rollout of deployment/%s exceeded its progress deadline", o.Name)
-		}
+		failed = failed || c.Type == appsv1.DeploymentProgressing && c.Reason == "ProgressDeadlineExceeded"
 	}
 	desired, updated, available := o.Spec.Replicas, status.UpdatedReplicas, status.AvailableReplicas
 	if o.Kind == "DaemonSet" {
 		desired, updated, available = status.DesiredNumberScheduled, status.UpdatedNumberScheduled, status.NumberAvailable
 	}
 	if updated < desired || available < desired || status.Replicas > updated {
-		return fmt.Sprintf("the rollout is incomplete (%d desired, %d updated, %d available)", desired, updated, available), nil
+		return fmt.Sprintf("the rollout is incomplete (%d desired, %d updated, %d available)", desired, updated, available), failed
 	}
-	return "", nil
+	return "", failed
 }
 
-func (s *switcher) resource(w Workload) dynamic.ResourceInterface {
-	return s.objects.Resource(appsv1.SchemeGroupVersion.WithResource(w.kind + "s")).Namespace(s.Namespace)
+// resource returns the client for a workload's KIND/NAME, and its name.
+func (s *switcher) resource(workload string) (dynamic.ResourceInterface, string) {
+	kind, name, _ := strings.Cut(workload, "/")
+	return s.objects.Resource(appsv1.SchemeGroupVersion.WithResource(kind + "s")).Namespace(s.Namespace), name
 }
 
-func (s *switcher) readWorkload(ctx context.Context, w Workload) (*workloadObject, error) {
-	object, err := s.resource(w).Get(ctx, w.name, metav1.GetOptions{})
+func (s *switcher) readWorkload(ctx context.Context, workload string) (*workloadObject, error) {
+	if _, err := ParseWorkload(workload); err != nil { // it may come from the Secret's annotation
+		return nil, err
+	}
+	resource, name := s.resource(workload)
+	object, err := resource.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -106,87 +109,37 @@ func (s *switcher) readWorkload(ctx context.Context, w Workload) (*workloadObjec
 
 // restartAnnotation is the pod annotation that holds the ID of the mint. Each Secret has its own key, so that a workload
 // can use several.
-func (s *switcher) restartAnnotation() string {
-	name := s.Secret
+func (o Options) restartAnnotation() string {
+	name := o.Secret
 	if len(name) > validation.DNS1123LabelMaxLength {
 		name = fmt.Sprintf("%x", sha256.Sum224([]byte(name)))
 	}
-	return "switch.mintlog.github.io/" + name
+	return annotation.RestartPrefix + name
 }
 
-func (s *switcher) annotateTemplate(ctx context.Context, w Workload, resourceVersion, id string, dryRun ...string) error {
+func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersion, id string, dryRun ...string) error {
 	patch, err := json.Marshal(map[string]any{
 		"metadata": metav1.ObjectMeta{ResourceVersion: resourceVersion},
 		"spec":     map[string]any{"template": map[string]any{"metadata": metav1.ObjectMeta{Annotations: map[string]string{s.restartAnnotation(): id}}}},
 	})
 	if err == nil {
-		_, err = s.resource(w).Patch(ctx, w.name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager, DryRun: dryRun})
+		resource, name := s.resource(workload)
+		_, err = resource.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager, DryRun: dryRun})
 	}
 	return err
 }
 
-// oldPod returns the name of a pod that was not restarted for a mint and may still be running, or "". The workload's status
-// cannot tell, because it omits terminating pods.
-func (s *switcher) oldPod(ctx context.Context, w Workload, o *workloadObject, mintID string) (string, error) {
-	pods, err := s.pods.List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(o.Spec.Selector)})
-	if err != nil {
-		return "", err
+func (s *switcher) workloadOf(name string, o *workloadObject) planner.Workload {
+	strategy := o.Spec.UpdateStrategy
+	partitioned := strategy.RollingUpdate != nil && strategy.RollingUpdate.Partition != nil && *strategy.RollingUpdate.Partition > 0
+	mounted, pinned := s.references(&o.Spec.Template.Spec)
+	w := planner.Workload{
+		Name: name, Token: o.Spec.Template.Annotations[s.restartAnnotation()], Reads: mounted || pinned,
+		Paused: o.Spec.Paused, Manual: partitioned || strategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
 	}
-	for _, pod := range pods.Items {
-		if ownerOf(&pod) == w && !terminated(&pod) && pod.Annotations[s.restartAnnotation()] != mintID {
-			return pod.Name, nil
-		}
+	w.OnlyPassword = w.Reads && s.readsOnlyPassword(&o.Spec.Template.Spec)
+	if w.Rollout, w.Failed = o.rollout(); w.Failed && w.Rollout == "" {
+		w.Rollout = "the rollout exceeded its progress deadline"
 	}
-	return "", nil
-}
-
-func (s *switcher) checkWorkload(ctx context.Context, p *plan, w Workload) error {
-	o, err := s.readWorkload(ctx, w)
-	if err != nil {
-		return err
-	}
-	switch strategy := o.Spec.UpdateStrategy; {
-	case o.Spec.Paused:
-		return invalid("%s is paused", w)
-	case strategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
-		strategy.RollingUpdate != nil && strategy.RollingUpdate.Partition != nil && *strategy.RollingUpdate.Partition > 0:
-		return invalid("%s must use the RollingUpdate strategy without a partition", w)
-	}
-	if reads, _ := s.references(&o.Spec.Template.Spec); !reads {
-		p.warn("%s does not read the login from secret/%s, so a restart may not change its password", w, s.Secret)
-	}
-	return s.annotateTemplate(ctx, w, "", "dry-run", metav1.DryRunAll)
-}
-
-// restart rolls a workload once per mint and waits until its old pods are gone.
-func (s *switcher) restart(ctx context.Context, w Workload, active password, undoing bool) error {
-	annotated := false
-	return client.Poll(ctx, time.Second, nil, func(ctx context.Context) (string, error) {
-		o, err := s.readWorkload(ctx, w)
-		if err != nil {
-			return "", err
-		}
-		if o.Spec.Template.Annotations[s.restartAnnotation()] != active.ID {
-			if err := s.checkActive(ctx, active); err != nil {
-				return "", err
-			}
-			if annotated {
-				return "", fmt.Errorf("the restart of %s was rolled back", w)
-			}
-			// The resourceVersion keeps a stalled run from undoing the restart of a later switch.
-			if err := s.annotateTemplate(ctx, w, o.ResourceVersion, active.ID); err != nil && !apierrors.IsConflict(err) {
-				return "", err
-			}
-			return w.String() + ": the rollout has not started", nil
-		}
-		annotated = true
-		if pending, err := o.rollout(undoing); err != nil || pending != "" {
-			return w.String() + ": " + pending, err
-		}
-		pod, err := s.oldPod(ctx, w, o, active.ID)
-		if pod == "" {
-			return "", err
-		}
-		return fmt.Sprintf("%s: the old pod %s is still running", w, pod), nil
-	})
+	return w
 }

@@ -46,6 +46,7 @@ type application struct {
 	pods                      map[string]login  // the login that each running pod started with
 	terminating               bool              // the old pods have been listed once
 	engineStuck, rolloutFails bool
+	unavailable               func(*http.Request) bool // selects requests that get a 503
 }
 
 var applications atomic.Int64
@@ -199,6 +200,10 @@ func (a *application) serve(upstream http.Handler, r *http.Request) *httptest.Re
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	response := httptest.NewRecorder()
+	if a.unavailable != nil && a.unavailable(r) {
+		response.WriteHeader(http.StatusServiceUnavailable)
+		return response
+	}
 	credentials := strings.Contains(r.URL.Path, "/credentials/")
 	if isWrite(r) {
 		before := a.lockedOut()

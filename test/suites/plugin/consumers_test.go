@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -58,6 +57,12 @@ func (a *application) stopPods() {
 		assert.NoError(a.t, a.kube.CoreV1().Pods(namespace).Delete(a.ctx, name, metav1.DeleteOptions{}))
 	}
 	clear(a.pods)
+}
+
+// rolledOut reports whether the Deployment was restarted and has only its new pod.
+func (a *application) rolledOut() bool {
+	_, running := a.pods[fmt.Sprint(a.name, "-", a.deployment().Generation)]
+	return running && len(a.pods) == 1 && a.deployment().Generation > 1
 }
 
 func isMint(r *http.Request) bool { return isWrite(r) && strings.HasSuffix(r.URL.Path, "/mint") }
@@ -124,16 +129,16 @@ func TestSwitchChecksConsumers(t *testing.T) {
 	inNewApplication(t, "a Job that started after the checks delays the revoke", func(t *testing.T, a *application) {
 		old := a.target()
 		var job *corev1.Pod
-		var ends sync.Once
+		lists := 0
 		r := a.run(func(_ int, r *http.Request, _ func()) {
 			switch {
 			case isMint(r):
 				job = a.addPod(fromEnv, "batch/v1 Job export", nil)
-			case job != nil && strings.HasSuffix(r.URL.Path, "/pods") && !r.URL.Query().Has("labelSelector"):
-				ends.Do(func() {
+			case job != nil && strings.HasSuffix(r.URL.Path, "/pods") && a.rolledOut():
+				if lists++; lists == 3 {
 					assert.True(t, a.works(old))
 					a.setPhase(job.Name, corev1.PodSucceeded)
-				})
+				}
 			}
 		})
 		r.require(t, 0, "of job/export still holds "+a.name+".blue")

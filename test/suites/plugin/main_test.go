@@ -36,11 +36,12 @@ func TestMain(m *testing.M) {
 	suite.Main(m, 8)
 }
 
-// install serves the kind Postgres, which reports no engine status, and the kind DB, which does. The application
-// postgres-legacy predates mintlog.
+// install serves the kind Postgres, which reports no engine status, and the kind DB, which does. The applications
+// postgres-legacy and postgres-older predate mintlog.
 func install(ctx context.Context, s *sandbox.Sandbox) error {
 	_, err := s.InstallRelease(ctx, namespace, "Postgres", "legacy", sandbox.Values("app", "blue", "green"))
-	err = errors.Join(err, s.LayEngine(ctx, "Cluster", clusters), s.InstallDefinition(ctx, "DB", object{
+	_, older := s.InstallRelease(ctx, namespace, "Postgres", "older", sandbox.Values("blue", "green"))
+	err = errors.Join(err, older, s.LayEngine(ctx, "Cluster", clusters), s.InstallDefinition(ctx, "DB", object{
 		"format":   object{"name": "sha256"},
 		"accounts": []any{object{"kind": "ValuesMap", "path": "users"}},
 		"status":   object{"name": "cloudnative-pg"},

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -22,7 +23,7 @@ func (a *application) downgrade() {
 	a.editTarget(func(s *corev1.Secret) {
 		var state map[string]json.RawMessage
 		require.NoError(a.t, json.Unmarshal([]byte(s.Annotations[stateAnnotation]), &state))
-		for _, field := range []string{"digest", "writtenAt", "revoke"} {
+		for _, field := range []string{"digest", "writtenAt", "revoke", "previousSince", "tiesListed", "ties"} {
 			delete(state, field)
 		}
 		text, err := json.Marshal(state)
@@ -63,10 +64,8 @@ func TestSwitchRepairsTheTarget(t *testing.T) {
 		revertData(a, saved)
 	})
 	inNewApplication(t, "deleted", func(t *testing.T, a *application) {
+		a.run(nil).require(t, 0, "Revoked") // the pods now show which login the Secret held
 		old := a.target()
-		for name := range a.pods {
-			a.setPhase(name, corev1.PodRunning)
-		}
 		require.NoError(t, a.kube.CoreV1().Secrets(namespace).Delete(a.ctx, a.name+"-db", metav1.DeleteOptions{}))
 		a.run(nil, "--if-older=30d").require(t, 3, `cannot create resource "secrets"`)
 		_, err := a.kube.RbacV1().Roles(namespace).Patch(a.ctx, a.name+"-rotation", types.JSONPatchType,
@@ -195,4 +194,34 @@ func TestSwitchAfterARestore(t *testing.T) {
 	old := a.target()
 	a.run(nil).require(t, 0, "Revoked")
 	a.assertSwitched(old)
+}
+
+func TestSwitchAbortToALoginThatPredatesMintlog(t *testing.T) {
+	t.Parallel()
+	logins := []string{"postgres-older.blue", "postgres-older.green"}
+	require.NoError(t, cluster.AwaitMint(t.Context(), namespace, logins))
+	require.NoError(t, cluster.ApplyManifest(t.Context(), namespace, []byte(`
+apiVersion: v1
+kind: Secret
+metadata: {name: older-db}
+stringData: {username: blue, password: from-before-mintlog}`)))
+	args := append([]string{"switch", "--to-secret=older-db", "--restart=deploy/older", "--settle=1ms"}, logins...)
+	require.NoError(t, cluster.ApplyManifest(t.Context(), namespace, []byte(`
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: older}
+spec:
+  selector: {matchLabels: {app: older}}
+  template:
+    metadata: {labels: {app: older}}
+    spec: {containers: [{name: app, image: app, envFrom: [{secretRef: {name: older-db}}]}]}`)))
+	deployments := cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().Deployments(namespace)
+	setStatus := func(status string) {
+		_, err := deployments.Patch(t.Context(), "older", types.MergePatchType, []byte(`{"status":`+status+`}`), metav1.PatchOptions{}, "status")
+		require.NoError(t, err)
+	}
+	setStatus(`{"observedGeneration":100,"conditions":[{"type":"Progressing","status":"False","reason":"ProgressDeadlineExceeded"}]}`)
+	plugin(t, append(args, "--idle="+logins[1])...).require(t, 1, "progress deadline")
+	setStatus(`{"replicas":1,"updatedReplicas":1,"readyReplicas":1,"availableReplicas":1,"conditions":null}`)
+	plugin(t, append(args, "--abort")...).require(t, 0, "Restarted deployment/older").require(t, 0, "Revoked "+logins[1])
 }

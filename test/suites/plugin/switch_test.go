@@ -148,6 +148,7 @@ func TestSwitchRejectsUnsuitableObjectsBeforeAnyChange(t *testing.T) {
 	_, err := a.kube.AppsV1().Deployments(namespace).Patch(a.ctx, a.name, types.MergePatchType, []byte(`{"spec":{"paused":true}}`), metav1.PatchOptions{})
 	require.NoError(t, err)
 	assert.Zero(t, a.run(nil).require(t, 2, "is paused").writes)
+	a.patchDeployment(`[{"op":"remove","path":"/spec/paused"}]`)
 	a.editTarget(func(s *corev1.Secret) { s.Immutable = new(true) })
 	assert.Zero(t, a.run(nil).require(t, 1, "immutable").writes)
 	for state, want := range map[string]string{`{"version":2,"active":[]}`: "newer release", "{": "is invalid"} {

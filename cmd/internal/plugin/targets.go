@@ -1,0 +1,58 @@
+package plugin
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/metadata"
+
+	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/annotation"
+)
+
+// targetLookupTimeout keeps a warning from delaying an urgent revoke.
+const targetLookupTimeout = 3 * time.Second
+
+// warnOfTargets warns if a switch has given the current password to pods. It is silent if the caller may not find out.
+//
+// It asks the pods and not the Secrets, because the audit log would record a list of Secrets as a read of all their values.
+func (c *client) warnOfTargets(ctx context.Context, t terminal, a call) {
+	ctx, cancel := context.WithTimeout(ctx, targetLookupTimeout)
+	defer cancel()
+	objects, err := metadata.NewForConfig(c.config)
+	if err != nil {
+		return
+	}
+	running := metav1.ListOptions{FieldSelector: "status.phase!=Succeeded,status.phase!=Failed"}
+	pods, err := objects.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(c.namespace).List(ctx, running)
+	if err != nil {
+		return
+	}
+	tokens := map[string][]string{} // by Secret
+	for _, pod := range pods.Items {
+		for key, token := range pod.Annotations {
+			if secret, found := strings.CutPrefix(key, annotation.RestartPrefix); found {
+				tokens[secret] = append(tokens[secret], token)
+			}
+		}
+	}
+	if len(tokens) == 0 {
+		return
+	}
+	current, err := c.typed.Get(ctx, a.credential)
+	if err != nil || len(current.Status.History) == 0 {
+		return
+	}
+	holds := func(token string) bool { return annotation.RestartedFor(token, current.Status.History[0].ID) }
+	for _, secret := range slices.Sorted(maps.Keys(tokens)) {
+		if slices.ContainsFunc(tokens[secret], holds) {
+			t.say("Warning: pods have this password of %s from secret/%s, and a %s locks them out. Use switch instead, with --leaked if it has leaked.",
+				printable.Name(a.credential), printable.Name(secret), a.subresource)
+		}
+	}
+}

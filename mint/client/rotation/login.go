@@ -1,0 +1,145 @@
+package rotation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
+)
+
+// readLogin returns a credential. Reads come from a cache, so a dry run confirms each operation that is new to this run.
+// An account without an account Secret has only a name and a username.
+func (s *switcher) readLogin(ctx context.Context, i int) (*v1alpha1.Credential, error) {
+	name := s.Credentials[i]
+	c, err := s.credentials.Get(ctx, name)
+	if apierrors.IsNotFound(err) {
+		c, err = &v1alpha1.Credential{ObjectMeta: metav1.ObjectMeta{Name: name}}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if id := passwordOf(c).ID; id != "" && id == s.confirmed[i].ID {
+		c.Spec.Username = s.confirmed[i].Username
+		return c, nil
+	}
+	status, err := s.credentials.Mint(ctx, name, client.ChangeOptions{Preconditions: client.Unchanged(c), DryRun: true})
+	if err != nil {
+		return nil, err
+	}
+	c.Spec.Username = status.Username
+	s.confirmed[i] = passwordOf(c)
+	return c, nil
+}
+
+func passwordOf(c *v1alpha1.Credential) planner.Password {
+	p := planner.Password{Credential: c.Name, Username: c.Spec.Username, UID: string(c.UID), Revision: c.Status.Password.Revision}
+	if len(c.Status.History) > 0 {
+		p.ID, p.At = c.Status.History[0].ID, c.Status.History[0].At.UTC()
+	}
+	return p
+}
+
+func loginOf(c *v1alpha1.Credential) planner.Login {
+	origin := c.Status.Password.Origin
+	l := planner.Login{
+		Password: passwordOf(c), MayBeInUse: client.MayBeInUse(c), Overwritten: client.Overwritten(c),
+		Minted: origin == v1alpha1.OriginMinted, Revoked: origin == v1alpha1.OriginRevoked,
+	}
+	neverShown := l.Revoked || origin == v1alpha1.OriginNotIssued
+	l.Issued = !neverShown || l.ID == "" || l.Overwritten
+	for _, operation := range c.Status.History {
+		l.History = append(l.History, operation.ID)
+	}
+	if reportsStatus(c) && c.Status.Engine.State != v1alpha1.EngineApplied {
+		l.Unapplied = fmt.Sprintf("the engine has not applied revision %d: %s", l.Revision, c.Status.Engine.Message)
+	}
+	return l
+}
+
+func reportsStatus(c *v1alpha1.Credential) bool {
+	return c.Status.Engine != nil && c.Status.Engine.State != v1alpha1.EngineUnknown
+}
+
+func (s *switcher) mint(ctx context.Context, seen *observation, i int) error {
+	c := seen.credentials[i]
+	minted, err := s.credentials.Mint(ctx, c.Name, client.ChangeOptions{Preconditions: client.Unchanged(c)})
+	if err != nil {
+		return err
+	}
+	s.report("Minted %s (revision %d).", c.Name, minted.Revision)
+	password := planner.Password{Credential: c.Name, Username: minted.Username, ID: minted.ID, Revision: minted.Revision, At: minted.At.UTC()}
+	s.run.Minted, s.plaintext, s.confirmed[i] = password, minted.Password, password
+	return s.awaitEngine(ctx, password)
+}
+
+func (s *switcher) revoke(ctx context.Context, seen *observation, i int) error {
+	c := seen.credentials[i]
+	status, err := s.credentials.Revoke(ctx, c.Name, client.ChangeOptions{Preconditions: client.Unchanged(c)})
+	if err != nil {
+		return fmt.Errorf("revoking %s: %w", c.Name, err)
+	}
+	s.confirmed[i] = planner.Password{Credential: c.Name, Username: c.Spec.Username, ID: status.ID, Revision: status.Revision}
+	return s.await(ctx, s.confirmed[i], func(*v1alpha1.Credential, v1alpha1.Operation) (string, error) { return "", nil })
+}
+
+// appliedOrUnknown is client.Applied for engines that may not report their state.
+func appliedOrUnknown(c *v1alpha1.Credential, o v1alpha1.Operation) (string, error) {
+	if client.Overwritten(c) {
+		return "", fmt.Errorf("%w: the account Secret of %s was overwritten", client.ErrSuperseded, c.Name)
+	}
+	pending, err := client.Applied(c, o)
+	if errors.Is(err, client.ErrEngineUnknown) {
+		return "", nil
+	}
+	return pending, err
+}
+
+// await tolerates NotFound for a first revision, whose account Secret may not have reached the server's cache.
+func (s *switcher) await(ctx context.Context, p planner.Password, until client.Condition) error {
+	return client.Poll(ctx, time.Second, nil, func(ctx context.Context) (string, error) {
+		_, err := s.credentials.Wait(ctx, p.Credential, until, client.WaitOptions{ID: p.ID})
+		if unfinished, ok := errors.AsType[*client.WaitError](err); ok {
+			return p.Credential + ": " + unfinished.Pending, nil
+		}
+		if apierrors.IsNotFound(err) && p.Revision == 1 {
+			return err.Error(), nil
+		}
+		return "", err
+	})
+}
+
+// awaitEngine waits until the new password works.
+func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) error {
+	if s.login == nil && s.Settle <= 0 {
+		if err := s.await(ctx, minted, client.Applied); err != nil {
+			return err
+		}
+		s.report("The engine has applied the new password.")
+		return nil
+	}
+	if err := s.await(ctx, minted, appliedOrUnknown); err != nil {
+		return err
+	}
+	if s.login != nil {
+		if err := s.login(ctx, s.plaintext); err != nil {
+			return err
+		}
+		s.report("Logged in with the new password.")
+	}
+	if s.Settle > 0 {
+		select {
+		case <-time.After(s.Settle):
+			s.report("Waited %s for the engine.", s.Settle)
+		case <-ctx.Done():
+			return &client.WaitError{Pending: "the settle time has not elapsed", Err: ctx.Err()}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package rotation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
+)
+
+// An observation is the planner's view, and the objects that a step needs for its conditional write.
+type observation struct {
+	planner.Observation
+	secret           *corev1.Secret // its resourceVersion is empty if it does not exist
+	rollback         rollback
+	credentials      [2]*v1alpha1.Credential
+	workloadVersions map[string]string
+}
+
+// observe reads the Secret first and last, and fails with a conflict if it has changed in between.
+func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
+	seen = &observation{workloadVersions: map[string]string{}}
+	if seen.secret, err = s.readSecret(ctx); err != nil {
+		return nil, err
+	}
+	if seen.Target, err = s.targetOf(seen.secret, &seen.rollback); err != nil {
+		return nil, err
+	}
+	for i := range seen.credentials {
+		if seen.credentials[i], err = s.readLogin(ctx, i); err != nil {
+			return nil, err
+		}
+		seen.Logins[i] = loginOf(seen.credentials[i])
+	}
+	switch seen.Pods, err = s.listPods(ctx); {
+	case apierrors.IsForbidden(err) && !s.run.Restarts(): // a restart must list pods to wait for the old ones
+		seen.PodsUnknown = true
+	case err != nil:
+		return nil, err
+	}
+	for _, name := range s.run.Workloads(&seen.Target.Record, seen.Pods) {
+		if err := s.observeWorkload(ctx, seen, name); err != nil {
+			return nil, err
+		}
+	}
+	again, err := s.readSecret(ctx)
+	if err == nil && again.ResourceVersion != seen.secret.ResourceVersion {
+		err = apierrors.NewConflict(corev1.Resource("secrets"), s.Secret, errors.New("it keeps changing"))
+	}
+	seen.Now = time.Now()
+	return seen, err
+}
+
+// observeWorkload omits a deleted workload, unless the options name it.
+func (s *switcher) observeWorkload(ctx context.Context, seen *observation, name string) error {
+	named := slices.Contains(s.run.Restart, name)
+	onlyRecorded := !named && !s.AutoRestart && s.Leaked == ""
+	switch object, err := s.readWorkload(ctx, name); {
+	case apierrors.IsNotFound(err) && !named:
+	case apierrors.IsForbidden(err) && onlyRecorded: // the planner asks for the missing --restart
+		seen.Workloads = append(seen.Workloads, planner.Workload{Name: name})
+	case err != nil:
+		return err
+	default:
+		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object)), object.ResourceVersion
+	}
+	return nil
+}

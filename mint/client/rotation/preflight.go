@@ -1,0 +1,159 @@
+package rotation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
+)
+
+// preflight sends every request of the plan as a dry run, and prints its warnings.
+func (s *switcher) preflight(ctx context.Context, seen *observation, plan *planner.Plan) error {
+	if err := s.checkTarget(ctx, seen); err != nil {
+		return err
+	}
+	for _, name := range plan.Restart {
+		if err := s.annotateTemplate(ctx, name, "", "dry-run", metav1.DryRunAll); err != nil {
+			return err
+		}
+	}
+	for _, name := range []string{plan.Revoke, plan.ThenRevoke} {
+		if name == "" {
+			continue
+		}
+		if _, err := s.credentials.Revoke(ctx, name, client.ChangeOptions{DryRun: true}); err != nil {
+			return err
+		}
+	}
+	if err := s.checkEngine(ctx, seen, plan); err != nil {
+		return err
+	}
+	if seen.PodsUnknown {
+		s.reportOnce("Warning: cannot check which pods use secret/%s without permission to list pods.", s.Secret)
+	}
+	for _, warning := range plan.Warnings {
+		s.reportOnce("Warning: %s.", warning)
+	}
+	if !plan.NotDue {
+		s.reportOnce("Checked permissions; %s.", plan.Summary)
+	}
+	return nil
+}
+
+func (s *switcher) credential(seen *observation, name string) *v1alpha1.Credential {
+	return seen.credentials[slices.Index(s.Credentials[:], name)]
+}
+
+// checkEngine requires a way to tell when a new password works, and logs in with the stored one if it can.
+func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *planner.Plan) (err error) {
+	mints := plan.Mint != "" || plan.ThenMint != ""
+	if s.LoginCheck == nil {
+		if mints && s.Settle <= 0 && !slices.ContainsFunc(seen.credentials[:], reportsStatus) {
+			return fmt.Errorf("%w: %w for %s", ErrInvalid, client.ErrEngineUnknown, cmp.Or(plan.Mint, plan.ThenMint))
+		}
+		return nil
+	}
+	if plan.Mint != "" {
+		if s.login, err = s.LoginCheck(s.credential(seen, plan.Mint).Spec); err != nil {
+			return err
+		}
+	}
+	switch {
+	case plan.Stored == "":
+		return nil
+	case plan.Restore:
+		return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), seen.rollback.Data[corev1.BasicAuthPasswordKey])
+	}
+	return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), seen.secret.Data[corev1.BasicAuthPasswordKey])
+}
+
+// storedLoginTimeout is short, because the password in the Secret should already work.
+const storedLoginTimeout = 30 * time.Second
+
+func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credential, stored []byte) error {
+	login, err := s.LoginCheck(held.Spec)
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, storedLoginTimeout)
+	defer cancel()
+	err = login(limited, string(stored))
+	if unfinished, ok := errors.AsType[*client.WaitError](err); ok && ctx.Err() == nil {
+		return fmt.Errorf("cannot log in as %s with the password in secret/%s: %s", held.Name, s.Secret, unfinished.Pending)
+	}
+	return err
+}
+
+// minDistinctive is the length from which a password does not occur in other values by coincidence.
+const minDistinctive = 16
+
+func (s *switcher) checkTarget(ctx context.Context, seen *observation) error {
+	placeholder := s.data("dry-run", "dry-run")
+	current := seen.secret.Data[corev1.BasicAuthPasswordKey]
+	for key, value := range seen.secret.Data {
+		if placeholder[key] == nil && key != rollbackKey && len(current) >= minDistinctive && bytes.Contains(value, current) {
+			return invalid("key %q of secret/%s contains the current password and would become stale: write the URI to it, or remove it", key, s.Secret)
+		}
+	}
+	if err := s.writeTarget(ctx, seen.secret, seen.Target.Record, true, placeholder, metav1.DryRunAll); err != nil || seen.secret.ResourceVersion != "" {
+		return err
+	}
+	// A new Secret is created and then updated. NotFound proves that the update is authorized.
+	_, err := s.secrets.Update(ctx, seen.secret, metav1.UpdateOptions{DryRun: []string{metav1.DryRunAll}})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+// describe prints the plan of a dry run.
+func (s *switcher) describe(seen *observation, step *planner.Step) {
+	plan := step.Plan
+	if plan.NotDue {
+		s.reportNotDue(seen, step)
+		return
+	}
+	if plan.Restore {
+		s.report("Would restore the previous login in secret/%s.", s.Secret)
+	}
+	if plan.Mint != "" {
+		s.report("Would mint %s and write it to secret/%s.", plan.Mint, s.Secret)
+	}
+	for _, name := range plan.Restart {
+		s.report("Would restart %s.", name)
+	}
+	if plan.Revoke != "" {
+		s.report("Would revoke %s.", plan.Revoke)
+	}
+	switch {
+	case plan.ThenMint != "":
+		s.report("Would then switch to a new password of %s, and revoke %s.", plan.ThenMint, plan.ThenRevoke)
+	case plan.ThenRevoke != "" && plan.ThenRevoke != plan.Revoke:
+		s.report("Would then revoke %s.", plan.ThenRevoke)
+	}
+	s.report("Dry run: nothing was changed.")
+}
+
+func (s *switcher) reportNotDue(seen *observation, step *planner.Step) {
+	switch {
+	case step.Action == planner.Done:
+	case s.DryRun:
+		s.report("Would remove the leftover key %s from secret/%s.", rollbackKey, s.Secret)
+	default:
+		s.report("Removed the leftover key %s from secret/%s.", rollbackKey, s.Secret)
+	}
+	age := max(0, time.Since(passwordOf(s.credential(seen, step.Plan.Stored)).At))
+	s.report("Nothing to do: the password of %s in secret/%s is %s old.", step.Plan.Stored, s.Secret, duration.HumanDuration(age))
+}
