@@ -88,6 +88,14 @@ func (r *Replay) archiverHasPassed(ctx context.Context, g gap.Gap) (covered bool
 	case !since.IsZero() && !since.After(g.End()):
 		return false, "some of its events are still waiting for the archiver: repeat the replay when it has caught up", nil
 	}
+	switch clusters, err := r.Archive.ClustersOf(ctx, g); {
+	case err != nil:
+		return false, "", err
+	case len(clusters) == 0:
+		return false, "VictoriaLogs has nothing that mintlog signed: check --victorialogs", nil
+	case !slices.Contains(clusters, r.Archive.Cluster()):
+		return false, fmt.Sprintf("the archiver does not write as cluster %q: repeat the replay with --cluster set to one of %q", r.Archive.Cluster(), clusters), nil
+	}
 	return true, "only the projector had missed these events", nil
 }
 

@@ -152,3 +152,32 @@ func TestReplayOfUnsignedRows(t *testing.T) {
 	require.NotEmpty(t, verdict.Doubts)
 	assert.Equal(t, archive.ReasonUnsigned, verdict.Doubts[0].Reason)
 }
+
+func TestReplayUnderAnotherClusterName(t *testing.T) {
+	t.Parallel()
+	p := startPipeline(t)
+	right := p.archive
+	lost := gap.Gap{Source: gap.Projector, Reason: "the consumer was deleted", From: p.mint.RequestReceivedTimestamp, FoundAt: time.Now().Add(-backlogDelay)}
+	require.NoError(t, p.stream.RecordGap(t.Context(), lost))
+	staysOpen := func(t *testing.T, reason string) {
+		result := p.replay(t)
+		require.Len(t, result.Gaps, 1)
+		assert.False(t, result.Gaps[0].Closed)
+		assert.Contains(t, result.Gaps[0].Reason, reason)
+	}
+	t.Run("another tenant of VictoriaLogs", func(t *testing.T) {
+		p.archive = right.WithAccess(archive.Access{Tenant: archive.Tenant{Account: 7}})
+		staysOpen(t, "check --victorialogs")
+	})
+	t.Run("an unknown cluster", func(t *testing.T) {
+		p.archive = archive.New(p.url, "other", nil)
+		staysOpen(t, `one of ["root-cluster"]`)
+	})
+	t.Run("another installation's cluster", func(t *testing.T) {
+		_, key, err := ed25519.GenerateKey(nil)
+		require.NoError(t, err)
+		require.NoError(t, p.archive.Import(t.Context(), key, []event.Event{auditlog.Mint(time.Now().Add(-2*time.Hour), 9)}))
+		wait.True(t, func() bool { return len(victorialogs.Rows(t, p.url, `{log_source="mintlog_gap"}`)) > 0 })
+		staysOpen(t, `one of ["root-cluster"]`)
+	})
+}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mintlog/mintlog/store/gap"
 )
 
 // Cluster is the value of the cluster field on this archive's rows.
@@ -42,4 +44,23 @@ func (a *Archive) Aliases(ctx context.Context, start, end time.Time) ([]string, 
 		})
 	})
 	return slices.Sorted(maps.Keys(names)), err
+}
+
+// ClustersOf returns the names under which the archiver that knows of a gap may write: those with a row for the gap or,
+// until it has one, those with seals. It checks no signature.
+func (a *Archive) ClustersOf(ctx context.Context, g gap.Gap) ([]string, error) {
+	names := map[string]bool{}
+	thisGap := exactly("gap", g.Identity()) + " " + exactly("foundAt", formatTime(g.FoundAt))
+	for _, filter := range []string{"{log_source=" + quote(gapSource) + "} " + thisGap, "{log_source=" + quote(sealSource) + "}"} {
+		err := a.eachWindow(ctx, time.Time{}, time.Time{}, func(from, to time.Time) error {
+			return a.rows(ctx, timeFilter(from, to)+" _stream:"+filter+" | uniq by ("+fieldCluster+")", func(r row) error {
+				names[r[fieldCluster]] = true
+				return nil
+			})
+		})
+		if err != nil || len(names) > 0 {
+			return slices.Sorted(maps.Keys(names)), err
+		}
+	}
+	return nil, nil
 }

@@ -16,7 +16,8 @@ spec:
   containers:
     - name: replay
       image: ghcr.io/mintlog/mintlog:0.5.0
-      args: [replay, --state=/var/lib/mintlog, "--victorialogs=http://victoria-logs.logs:9428", --since=30d]
+      # --cluster must be the name under which mintlog archives.
+      args: [replay, --state=/var/lib/mintlog, "--victorialogs=http://victoria-logs.logs:9428", --cluster=root-cluster, --since=30d]
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       volumeMounts:
         - {name: state, mountPath: /var/lib/mintlog}
