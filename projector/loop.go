@@ -83,6 +83,8 @@ type Loop struct {
 	fullLogged  time.Time // guarded by mutex: when it was last logged that the evidence bucket is full
 	unreachable time.Time // guarded by mutex: when the API server last did not answer
 
+	progress eventProgress
+
 	// Each has its own queue and workers, so that no number of requests that came to nothing delays those that did.
 	events, unanswered, intents *queue
 }

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -25,16 +27,27 @@ func (t target) parkedKey() string {
 
 // postpone parks and acknowledges the messages of an unreadable account. If nothing proves that the account has ever
 // existed, a recent write is given back to the stream and the rest is dropped: clients can make up any number of names.
+// A request without a response is kept only with its commit, so it is given back while that may still be in the stream.
 func (l *Loop) postpone(ctx context.Context, queue *queue, t target, messages []*stream.Message, why error) error {
-	parked, err := l.park(ctx, t, messages)
+	var commitsUntil time.Time // read first, so that park sees those commits
+	if queue.settle > 0 {
+		commitsUntil = l.progress.handledUntil(ctx, l.stream, l.clock.Now())
+	}
+	kept, err := l.park(ctx, t, messages)
 	if err != nil {
 		return err
 	}
+	parked := len(kept) > 0
 	queue.release(t, messages)
 	for _, m := range messages {
 		age := max(l.clock.Since(m.Event.StageTimestamp), l.clock.Since(m.Stored))
 		if !parked && queue.settle == 0 && age < writeGrace {
 			_ = m.NakWithDelay(min(max(2*age, firstLook), writeGrace-age)) // without it the message comes again by itself, later
+			continue
+		}
+		commitMayFollow := queue.settle > 0 && commitsUntil.Before(m.Stored.Add(queue.settle))
+		if commitMayFollow && !hasAuditID(kept, m) {
+			_ = m.NakWithDelay(min(max(age/10, firstLook), writeGrace))
 			continue
 		}
 		if !parked && errors.Is(why, errNotGranted) {
@@ -47,10 +60,9 @@ func (l *Loop) postpone(ctx context.Context, queue *queue, t target, messages []
 	return nil
 }
 
-// park adds the messages to the account's parked events, and schedules a retry. It reports false if none is worth keeping.
-func (l *Loop) park(ctx context.Context, t target, messages []*stream.Message) (bool, error) {
-	var kept []event.Event
-	err := l.update(ctx, t.parkedKey(), func(value []byte) []byte {
+// park adds the messages to the account's parked events, schedules a retry, and returns the events that were worth keeping.
+func (l *Loop) park(ctx context.Context, t target, messages []*stream.Message) (kept []event.Event, err error) {
+	err = l.update(ctx, t.parkedKey(), func(value []byte) []byte {
 		events, _ := decode(value) // an unreadable value is replaced
 		for _, m := range messages {
 			events = append(events, m.Event)
@@ -61,16 +73,41 @@ func (l *Loop) park(ctx context.Context, t target, messages []*stream.Message) (
 		return encode(kept)
 	})
 	if err != nil || len(kept) == 0 {
-		return false, err
+		return nil, err
 	}
-	isKept := func(m *stream.Message) bool { // a flood of failed requests must not cause a write each
-		return slices.ContainsFunc(kept, func(e event.Event) bool { return e.AuditID == m.Event.AuditID })
-	}
-	if slices.ContainsFunc(messages, isKept) {
+	isKept := func(m *stream.Message) bool { return hasAuditID(kept, m) }
+	if slices.ContainsFunc(messages, isKept) { // a flood of failed requests must not cause a write each
 		latest := slices.MaxFunc(kept, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
 		err = l.scheduleRetry(ctx, t, latest.StageTimestamp)
 	}
-	return true, err
+	return kept, err
+}
+
+func hasAuditID(events []event.Event, m *stream.Message) bool {
+	return slices.ContainsFunc(events, func(e event.Event) bool { return e.AuditID == m.Event.AuditID })
+}
+
+// eventProgress follows how far all replicas together have worked through the events that include the commits.
+type eventProgress struct {
+	mutex    sync.Mutex
+	handled  time.Time
+	mark     uint64 // the last event that was waiting at markedAt
+	markedAt time.Time
+}
+
+// handledUntil returns a time before which every stored event has been acknowledged.
+func (p *eventProgress) handledUntil(ctx context.Context, s *stream.Stream, now time.Time) time.Time {
+	acknowledged, waiting, err := s.Progress(ctx, stream.ProjectorEvents)
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	switch {
+	case err != nil: // the earlier result still holds
+	case waiting == 0:
+		p.handled, p.mark, p.markedAt = now, 0, now
+	case acknowledged >= p.mark:
+		p.handled, p.mark, p.markedAt = p.markedAt, acknowledged+uint64(waiting), now
+	}
+	return p.handled
 }
 
 // worthParking returns the newest events of each kind, as many as a ledger has entries, so that no kind displaces another.

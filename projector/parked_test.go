@@ -98,6 +98,21 @@ func TestParkedEvents(t *testing.T) {
 	})
 }
 
+// After an outage the request has settled already, while its commit still waits for commitDelay.
+func TestRequestBeforeItsCommitIsParked(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	a := b.newUngranted("postgres-orders.app")
+	request := a.operate("jane", answered(503))
+	b.publish(a.writeOf(mintUser, func(e *event.Event) { e.AuditID = request.AuditID }), request)
+	published := time.Now()
+	wait.True(t, func() bool { return time.Since(published) > 2*time.Second }) // the bench's settling times
+	b.start()
+	b.consumed()
+	a.grant()
+	a.eventually("jane?")
+}
+
 func TestDirectWriteBeforeTheGrant(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
