@@ -23,10 +23,30 @@ func Uncommitted(operation ledger.Operation, received time.Time) history.Finding
 
 // UncommittedAt returns when the request of an Uncommitted finding was received, and false for any other finding.
 func UncommittedAt(f history.Finding) (time.Time, bool) {
-	var operation, text string
+	_, received, ok := parseUncommitted(f)
+	return received, ok
+}
+
+func parseUncommitted(f history.Finding) (operation ledger.Operation, received time.Time, ok bool) {
+	var text string
 	if _, err := fmt.Sscanf(f.Message, uncommittedFormat, &operation, &text); err != nil || f.Type != history.FindingUncommitted {
-		return time.Time{}, false
+		return "", time.Time{}, false
 	}
 	received, err := time.Parse(time.RFC3339Nano, text)
-	return received, err == nil
+	return operation, received, err == nil
+}
+
+// UndoneRevoke ends the message that the API shows for a revoke whose password is in effect again. It is never stored.
+// The plugin and the web UI recognize the finding by it.
+const UndoneRevoke = "The revoke was undone, so the old password is current again."
+
+// ShownMessage returns a stored finding's message as the API shows it, given the newest entry of the ledger.
+func ShownMessage(f history.Finding, newest ledger.Entry) string {
+	operation, received, ok := parseUncommitted(f)
+	isRevoke := ok && operation == ledger.Revoke
+	hasPassword := newest.Operation == ledger.Mint || newest.Operation == ledger.Migrate
+	if isRevoke && hasPassword && newest.At.Before(received.Add(ledger.ClockSkew)) {
+		return f.Message + " " + UndoneRevoke
+	}
+	return f.Message
 }

@@ -139,7 +139,7 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 	for _, w := range annotation.ParseWrites(secret.Annotations[annotation.DirectWrites]) {
 		c.Status.DirectWrites = append(c.Status.DirectWrites, v1alpha1.DirectWrite{At: metav1.NewMicroTime(w.At), By: w.By, ImpersonatedBy: w.ImpersonatedBy})
 	}
-	c.Status.Findings = append(c.Status.Findings, v.findings(written, c.Status.History)...)
+	c.Status.Findings = append(c.Status.Findings, v.findings(written, newest, c.Status.History)...)
 	setAge(c)
 	return c, newest
 }
@@ -221,7 +221,7 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 }
 
 // findings are the projector's, and those that depend on time or on nothing having come.
-func (v viewer) findings(written history.History, operations []v1alpha1.Operation) []v1alpha1.Finding {
+func (v viewer) findings(written history.History, newest ledger.Entry, operations []v1alpha1.Operation) []v1alpha1.Finding {
 	var all []v1alpha1.Finding
 	explained := map[int64]bool{} // the log has the operation, and the projector says why that names nobody
 	for _, f := range written.Findings {
@@ -239,7 +239,7 @@ func (v viewer) findings(written history.History, operations []v1alpha1.Operatio
 	}
 	for _, f := range written.Findings {
 		if writtenByProjector[f.Type] {
-			all = append(all, v1alpha1.Finding{Type: string(f.Type), Revision: f.Revision, Message: f.Message})
+			all = append(all, v1alpha1.Finding{Type: string(f.Type), Revision: f.Revision, Message: annotation.ShownMessage(f, newest)})
 		}
 	}
 	return all

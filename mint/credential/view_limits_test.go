@@ -2,6 +2,7 @@ package credential
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -19,6 +21,39 @@ func TestTruncatedCandidates(t *testing.T) {
 	}
 	assert.NotContains(t, message("a", "b", "c", "d"), "earlier")
 	assert.Contains(t, message("a", "b", "c", "d", "e"), `"d" and "e", and any earlier writer that "mintlog who" lists`)
+}
+
+func TestUndoneRevoke(t *testing.T) {
+	for name, c := range map[string]struct {
+		lost         ledger.Operation
+		afterTheMint time.Duration
+		undone       bool
+	}{
+		"the revoked password is current": {ledger.Revoke, time.Minute, true},
+		"the mint server's clock is fast": {ledger.Revoke, -time.Second, true},
+		"a later mint has replaced it":    {ledger.Revoke, -time.Minute, false},
+		"a lost mint":                     {ledger.Mint, time.Minute, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			finding := annotation.Uncommitted(c.lost, minted.Add(c.afterTheMint))
+			want := finding.Message
+			if c.undone {
+				want += " The revoke was undone, so the old password is current again."
+			}
+			assert.Equal(t, want, viewAt(0, withHistory(history.History{Findings: []history.Finding{finding}})).Status.Findings[0].Message)
+		})
+	}
+	t.Run("the restored Secret has no password", func(t *testing.T) {
+		finding := annotation.Uncommitted(ledger.Revoke, minted.Add(time.Minute))
+		for _, newest := range []ledger.Operation{ledger.Create, ledger.Revoke} {
+			assert.Equal(t, finding.Message, annotation.ShownMessage(finding, ledger.Entry{Operation: newest, At: minted}))
+		}
+	})
+	t.Run("the web UI looks for the same sentence", func(t *testing.T) {
+		script, err := os.ReadFile("../page/static/words.js")
+		require.NoError(t, err)
+		assert.Contains(t, string(script), "endsWith('"+annotation.UndoneRevoke+"')")
+	})
 }
 
 func TestFindingsUnderClockSkew(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -204,6 +205,9 @@ func warn(say func(indent, format string, args ...any), found []v1alpha1.Finding
 			at = fmt.Sprintf(" (revision %d)", f.Revision)
 		}
 		meaning := meanings[f.Type]
+		if f.Type == "Uncommitted" && strings.HasSuffix(f.Message, annotation.UndoneRevoke) {
+			meaning = "revoke undone by a restore. The old password is current again: revoke or mint again."
+		}
 		if meaning == "" {
 			meaning = printable.Escape(f.Message)
 		}

@@ -3,6 +3,7 @@ package plugin
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/history"
 )
@@ -158,6 +160,17 @@ func TestEveryKindOfFindingIsToldInPlainWords(t *testing.T) {
 	} {
 		assert.NotEmpty(t, meanings[string(f)], f)
 	}
+}
+
+func TestWarningOfAnUndoneRevoke(t *testing.T) {
+	var lines []string
+	warn(func(_, format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }, []v1alpha1.Finding{
+		{Type: "Uncommitted", Message: "A revoke. " + annotation.UndoneRevoke}, {Type: "Uncommitted", Message: "A mint."},
+	})
+	assert.Equal(t, []string{
+		"! Uncommitted: revoke undone by a restore. The old password is current again: revoke or mint again.",
+		"! Uncommitted: " + meanings["Uncommitted"],
+	}, lines)
 }
 
 // assertSafe holds that text has nothing but printable characters and line breaks.

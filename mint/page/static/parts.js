@@ -1,7 +1,7 @@
 // What several views are made of.
 
 import { h } from './dom.js';
-import { ago, meanings, visible, who } from './words.js';
+import { ago, meaningOf, visible, who } from './words.js';
 
 /**
  * @typedef {import('./api.js').Finding} Finding
@@ -51,7 +51,7 @@ export function writer(findings, candidates = []) {
 }
 
 /** @param {Finding} f */
-export const title = (f) => meanings[f.type]?.[0] ?? visible(f.type);
+export const title = (f) => meaningOf(f)?.[0] ?? visible(f.type);
 
 /** What is wrong, in a word for each, or their number. @param {Finding[]} findings */
 export const warned = (findings) => findings.length === 0 ? null

@@ -5,7 +5,7 @@ import { isLocal, keyRequired } from './api.js';
 import { everything } from './changes.js';
 import { all } from './list.js';
 import { actor, address, isolated, notice, statusLine, time, timeline, title } from './parts.js';
-import { inEngine, meanings, name, origins, visible, what, who } from './words.js';
+import { inEngine, meaningOf, name, origins, visible, what, who } from './words.js';
 
 /**
  * @typedef {import('./api.js').Credential} Credential
@@ -108,5 +108,5 @@ const entry = (o, findings) => h('li', { class: o.operation.toLowerCase() },
 /** @param {Finding} f */
 const warning = (f) => h('div', { class: 'warning', role: 'note' },
   h('b', {}, title(f)), ' ',
-  h('span', {}, meanings[f.type]?.[1] ?? visible(f.message)), ' ',
+  h('span', {}, meaningOf(f)?.[1] ?? visible(f.message)), ' ',
   f.type === 'OutOfBand' || f.type === 'Conflict' ? h('small', {}, isolated(visible(f.message))) : null);

@@ -62,7 +62,7 @@ export const inEngine = ({ password, engine }) => password.origin === 'NotIssued
   : (engines[engine.state] ?? `Database state: ${name(engine.state)}`) + (engine.message ? `: ${visible(engine.message)}.` : '.');
 
 /** What a warning is called, and in a sentence what it means and what to do. @type {Record<string, [string, string]>} */
-export const meanings = {
+const meanings = {
   Unattributed: ['Unattributed change', 'The password was changed, but the audit log has no matching request. If you did not expect this, generate a new password and notify a platform administrator.'],
   Mismatch: ['User mismatch', 'The audit log names a different user than the one mintlog authorized, so the change is not attributed. Notify a platform administrator.'],
   Conflict: ['Conflicting requests', 'Two requests match this change, and only one of them took effect. Ask the users named, and notify a platform administrator.'],
@@ -74,6 +74,10 @@ export const meanings = {
   NotServed: ['Invalid configuration', 'You cannot generate a password until a platform administrator fixes the application\'s definition. You can still revoke.'],
   Gap: ['Audit log gap', 'Part of the audit log is missing, which may be why a change is unattributed. A platform administrator can replay it from another copy.'],
 };
+
+/** @param {import('./api.js').Finding} f @returns {[string, string] | undefined} */
+export const meaningOf = (f) => f.type === 'Uncommitted' && f.message.endsWith('The revoke was undone, so the old password is current again.')
+  ? ['Revoke undone by a restore', 'The old password is current again. Revoke it again, or generate a new one.'] : meanings[f.type];
 
 const relative = new Intl.RelativeTimeFormat('en', { numeric: 'auto' });
 
