@@ -96,7 +96,7 @@ func lastChanges() *table.PanelBuilder {
 		Description("User requires the chart value mint.metricsUserNames. A migrated or directly written password has an unknown age, and is overdue once that change is.").
 		Datasource(metrics()).Span(24).Height(12).NoValue("-").
 		WithTarget(column("A", changed("")+" * 1000")).
-		WithTarget(column("B", "clamp_min(time() - "+changed(`,age="Known"`)+", 0)"+unknown)).
+		WithTarget(column("B", "floor(clamp_min(time() - "+changed(`,age="Known"`)+", 0) / 86400)"+unknown)).
 		WithTarget(column("C", "group"+by+"(time() - "+passwords(`,age!="None"`)+overdue+")"+unknown+" or 0 * "+changed(`,age="Known"`))).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: map[string]any{}}).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
@@ -111,7 +111,7 @@ func lastChanges() *table.PanelBuilder {
 		OverrideByName("Last change", override("unit", "dateTimeAsIso", "mappings", []any{
 			map[string]any{"type": "special", "options": map[string]any{"match": "nan", "result": text("unknown", "text")}},
 		})).
-		OverrideByName("Age", override("unit", "s", "decimals", 0, "mappings", texts(map[string]any{"-1": text("unknown", "text")}))).
+		OverrideByName("Age", override("unit", "suffix: days", "decimals", 0, "mappings", texts(map[string]any{"-1": text("unknown", "text")}))).
 		OverrideByName("Overdue", override("custom.cellOptions", map[string]any{"type": "color-text"},
 			"mappings", texts(map[string]any{"-1": text("unknown", "orange"), "0": text("no", "text"), "1": text("yes", "red")}))).
 		SortBy([]cog.Builder[common.TableSortByFieldState]{
@@ -120,17 +120,19 @@ func lastChanges() *table.PanelBuilder {
 		Filterable(true)
 }
 
-// who lists the latest revision of each change row. A deletecollection has the credential "*".
+// who lists every revision of each change row: anyone with insert access could hide a signed row behind a forged
+// correction. A deletecollection has the credential "*".
 func who() *logs.PanelBuilder {
 	const changes = "{log_source=\"mintlog_change\"} cluster:~`^(${cluster:regex})$` namespace:~`^(${namespace:regex})$` " +
-		"(credential:~`^(${credential:regex})$` or credential:=\"*\") | last 1 by (revision) partition by (change_id) | sort by (_time desc) limit 500"
+		"(credential:~`^(${credential:regex})$` or credential:=\"*\") | sort by (_time desc, revision desc) limit 500"
 	ask := func(expr string) *variants.UnknownDataqueryBuilder { // the SDK has no type for LogsQL
 		return variants.NewUnknownDataqueryBuilderFromObject(variants.UnknownDataquery{
 			"datasource": source(logsPlugin, logsVariable), "expr": expr, "queryType": "instant", "refId": "A",
+			"maxLines": 500, // some versions of the plugin default to 50
 		})
 	}
 	return logs.NewPanelBuilder().Title("Who changed which password").
-		Description("The last 500 mints, revokes, direct writes, and created and deleted accounts. This panel cannot check signatures or detect gaps and restores; \"mintlog who\" does.").
+		Description("The last 500 mints, revokes, direct writes, and created and deleted accounts, with their corrections. Unverified: this panel cannot check signatures or detect gaps and restores; \"mintlog who\" does.").
 		Datasource(source(logsPlugin, logsVariable)).Span(24).Height(11).
 		WithTarget(ask(changes)).
 		ShowTime(true).WrapLogMessage(true).EnableLogDetails(true).

@@ -26,6 +26,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/debian"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -230,6 +231,18 @@ func TestDashboards(t *testing.T) {
 			body, err := p.get("/select/logsql/query", panels["Who changed which password"].Targets[0].Expr, url.Values{}, "$credential", `postgres-orders\.written`)
 			want := regexp.MustCompile(`^.*orders\.written: written.* by cluster-admin.*\n.*orders\.written: new password, by jane.*\n(.*orders\.written: new account.*\n)?$`)
 			if err == nil && !want.Match(body) {
+				return fmt.Errorf("the panel shows %s", body)
+			}
+			return err
+		})
+	})
+	t.Run("a forged revision hides no row", func(t *testing.T) {
+		const mint = `{log_source="mintlog_change"} credential:="postgres-orders.written" operation:=mint`
+		signed := victorialogs.Rows(t, s.VictoriaLogsURL(), mint)[0]
+		victorialogs.InsertUnsignedCopy(t, s.VictoriaLogsURL(), signed, map[string]string{"revision": "2", "_msg": "new password, by ivan"})
+		wait.For(t, func() error {
+			body, err := p.get("/select/logsql/query", panels["Who changed which password"].Targets[0].Expr, url.Values{}, "$credential", `postgres-orders\.written`)
+			if err == nil && !regexp.MustCompile(`by ivan.*\n.*new password, by jane`).Match(body) {
 				return fmt.Errorf("the panel shows %s", body)
 			}
 			return err
