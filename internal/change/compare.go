@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -63,6 +64,11 @@ func (c *Comparison) AddStored(r Row) {
 		Time: r.Time(), Namespace: r["namespace"], Version: r["version"],
 		revision: min(max(revision, 1), maxRevision), digest: r.digest(), key: r["key"], signature: r["signature"],
 	})
+}
+
+// Wants reports whether the change of an event can have a row. A refusal or dry run only corrects an earlier row.
+func (c *Comparison) Wants(e *event.Event) bool {
+	return e.Eligible() || len(c.Stored[changeID(c.cluster, e)]) > 0
 }
 
 // AddChange compares a change with its stored rows. A commit that had a row before its request arrived keeps its ID.

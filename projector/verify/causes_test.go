@@ -340,6 +340,12 @@ func TestExpiredDays(t *testing.T) {
 			fill(w)
 			w.flags, w.dropped = []string{limit + "1"}, "_time:<"+hoursLater(-48).Format(time.RFC3339)
 		}},
+		{"the retention was raised", "Inconclusive ShorterRetention!", func(w *world) {
+			w.archive(unrelated(-24*10), unrelated(0))
+			w.remove(0)
+			w.flags = []string{"-retentionPeriod=1y"}
+		}},
+		{"the shorter retention kept the day", "Tampered Removed", func(w *world) { fill(w); w.remove(0); w.flags = []string{"-retentionPeriod=1y"} }},
 		{"a disk limit and --since", "Intact", func(w *world) { fill(w); w.remove(0); w.flags, w.since = []string{limit + "1GB"}, hoursLater(-24) }},
 		{"a later day despite a disk limit", "Tampered Removed", func(w *world) { fill(w); w.remove(1); w.flags = []string{limit + "1GB"} }},
 	})

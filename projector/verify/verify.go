@@ -7,6 +7,8 @@ package verify
 import (
 	"cmp"
 	"context"
+	"os"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -100,7 +102,9 @@ type Options struct {
 	proof proof
 }
 
-// Cluster verifies a running installation.
+const gcPercent = 25
+
+// Cluster verifies a running installation. Unless GOGC is set, it lowers the process's GC percentage meanwhile.
 func Cluster(ctx context.Context, o Options) (*Report, error) {
 	retention, err := o.Archive.Retention(ctx)
 	if err != nil {
@@ -112,6 +116,9 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	o.Record.Probing.Await(ctx, o.Now)
 	if o.proof, err = readProof(ctx, &o, retention); err != nil {
 		return nil, err
+	}
+	if os.Getenv("GOGC") == "" { // the heap is mostly compressed events, which are cheap to mark and need no headroom
+		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	}
 	// Secrets are read first, so that the archive already has the events behind their histories.
 	h := newHistories()

@@ -434,6 +434,7 @@ func (a *Archiver) bounds(ctx context.Context) retention {
 			a.options.Log.Warn("cannot read the retention of VictoriaLogs", "error", err)
 		} else {
 			a.retention = r
+			a.chain.retention.Store(int64(r.past.Seconds()))
 		}
 		a.readAt = now
 	}

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
@@ -33,6 +34,8 @@ type chain struct {
 	key     ed25519.PrivateKey
 	// deriving is true if this archiver writes change rows.
 	deriving bool
+	// retention is VictoriaLogs' as it was last read, in seconds.
+	retention atomic.Int64
 
 	mu       sync.Mutex // guards what follows: the chain as it was seen last
 	sequence uint64
@@ -43,6 +46,7 @@ type chain struct {
 	provenFrom time.Time // see ProvenFrom
 
 	derived       change.Span
+	checked       checkedDays
 	sealedPeriods []period // of the batches that the deriver has not seen
 	continuous    bool     // the deriver has seen all other batches since it last began on the whole archive
 }
@@ -121,7 +125,7 @@ func (c *chain) follow(ctx context.Context) error {
 	_, last, err := c.stream.LastBatch(ctx)
 	if errors.Is(err, stream.ErrNotFound) {
 		c.continuous, c.derived, c.sealedPeriods = c.continuous && c.sequence == 0, change.Span{}, nil
-		c.sequence, c.since, c.heads, c.recent = 0, time.Time{}, nil, map[string]uint64{}
+		c.sequence, c.since, c.heads, c.checked, c.recent = 0, time.Time{}, nil, nil, map[string]uint64{}
 		return nil
 	}
 	if err != nil {
@@ -160,7 +164,7 @@ func (c *chain) follow(ctx context.Context) error {
 func (c *chain) advance(sequence uint64, e envelope, identities []string) {
 	c.sequence, c.since, c.heads = sequence, e.Since, e.Heads
 	if c.deriving {
-		if c.derived = e.Derived; e.Rows > 0 {
+		if c.derived, c.checked = e.Derived, e.Checked; e.Rows > 0 {
 			c.sealedPeriods = append(c.sealedPeriods, period{timeRange: timeRange{e.First, e.Last}, after: sequence, sealed: e.SealedAt})
 		}
 	}

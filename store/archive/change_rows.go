@@ -11,7 +11,7 @@ import (
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
-// A timeRange includes from and excludes to. A zero time is an open end.
+// A timeRange includes from and excludes to. A zero from is an open start.
 type timeRange struct{ from, to time.Time }
 
 // chunkRows is about how many rows are compared at a time. With its margins, a chunk usually fits into one page.
@@ -20,21 +20,13 @@ const chunkRows = changesPage * 4 / 5
 // chunks splits a range into whole minutes that hold about chunkRows sealed or change rows, oldest first. It leaves out
 // days without any.
 func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, err error) {
-	days, end := map[time.Time]int{}, r.to
-	if !end.IsZero() {
-		end = end.Truncate(oneDay).Add(oneDay) // a seal is filed with the last row of its batch
-	}
-	for _, source := range []string{sealSource, change.Source} {
-		if err := a.count(ctx, r.from, end, source, "", "1d", days); err != nil {
-			return nil, err
-		}
+	days, err := a.splitByDay(ctx, r)
+	if err != nil {
+		return nil, err
 	}
 	source, filter := batchedRows.selection()
-	for _, day := range slices.SortedFunc(maps.Keys(days), time.Time.Compare) {
-		from, to, minutes := latest(day, r.from), day.Add(oneDay), map[time.Time]int{}
-		if !r.to.IsZero() {
-			to = earliest(to, r.to)
-		}
+	for _, day := range days {
+		from, to, minutes := day.from, day.to, map[time.Time]int{}
 		if err := errors.Join(a.count(ctx, from, to, source, filter, "1m", minutes), a.count(ctx, from, to, change.Source, "", "1m", minutes)); err != nil {
 			return nil, err
 		}
@@ -53,7 +45,7 @@ func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, 
 }
 
 // compareChanges compares the change rows of a chunk with the changes that follow from the events whose seal rows
-// trusts accepts. The archiver writes what is missing, and Verify reports it.
+// trusts accepts.
 func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeOptions, trusts func(seal row) (bool, error)) (*change.Comparison, error) {
 	comparison := change.NewComparison(a.cluster)
 	err := a.scan(ctx, chunk.from.Add(-attribution.CommitBefore), chunk.to.Add(attribution.CommitAfter), change.Source, "", func(r row) error {
@@ -64,17 +56,22 @@ func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeO
 		return nil, err
 	}
 	signed := *a
-	signed.trusts, o.Gaps = &trusts, change.SignedGaps(o.Gaps)
+	signed.trusts, o.Wanted = &trusts, comparison.Wants
 	cutOff, err := a.isCutOff(ctx, chunk.from)
 	if err != nil {
 		return nil, err
 	}
 	return comparison, signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to}, o, func(c *attribution.Change) error {
-		if at := c.Event.RequestReceivedTimestamp; !cutOff || at.Sub(at.Truncate(oneDay)) > attribution.CommitAfter || change.Conclusive(c.Class) {
+		if !cutOff || !dependsOnDayBefore(c, chunk.from.Truncate(oneDay)) {
 			comparison.AddChange(c)
 		}
 		return nil
 	})
+}
+
+// dependsOnDayBefore reports whether events from before a midnight can alter the row of a change.
+func dependsOnDayBefore(c *attribution.Change, midnight time.Time) bool {
+	return c.Event.RequestReceivedTimestamp.Sub(midnight) <= attribution.CommitAfter && !change.Conclusive(c.Class)
 }
 
 // isCutOff reports whether a time is so early on the archive's oldest day that the request of a commit may have expired.

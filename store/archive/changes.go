@@ -35,24 +35,29 @@ func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, han
 		if err != nil {
 			return nil // not an audit event
 		}
-		e.Source = sourceArchive
-		record := attribution.Record{Event: e, Class: attribution.Classify(&e, o.Own)}
-		record.FiledAt, _ = readTime(r, fieldTime) // the rows were sorted by it
+		var signature attribution.Signature
 		switch {
 		case signed:
-			record.Signature = attribution.Signed
+			signature = attribution.Signed
 		case len(o.Keys) > 0:
-			record.Signature = attribution.Unsigned
+			signature = attribution.Unsigned
 		}
-		if record.Signature != attribution.Unsigned { // the archiver knew the components' usernames at the time
-			record.Class.Origin = cmp.Or(attribution.Origin(r[attribution.FieldOrigin]), record.Class.Origin)
-		}
-		return add(record)
+		return add(recordOf(r, e, o.Own, signature))
 	})
 	if err != nil {
 		return err
 	}
 	return flush()
+}
+
+func recordOf(r row, e event.Event, own attribution.Identities, signature attribution.Signature) attribution.Record {
+	e.Source = sourceArchive
+	record := attribution.Record{Event: e, Class: attribution.Classify(&e, own), Signature: signature}
+	record.FiledAt, _ = readTime(r, fieldTime) // rows are sorted by it
+	if signature != attribution.Unsigned {     // the archiver knew the components' usernames at the time
+		record.Class.Origin = cmp.Or(attribution.Origin(r[attribution.FieldOrigin]), record.Class.Origin)
+	}
+	return record
 }
 
 // ChangesOf is ListChanges for events that come from elsewhere, in any order.

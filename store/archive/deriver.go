@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -23,31 +25,25 @@ const (
 	// Under steady traffic the periods overlap, so the deriver rests for restFactor times as long as it has worked, and at
 	// most for maxRest times ArchiverOptions.Wait.
 	restFactor, maxRest = 9, 15
+	// maxRetryDelay is how long a period waits at most after its queries have failed.
+	maxRetryDelay = 2 * time.Minute
 )
 
-// A period is a time range whose change rows must be compared with its events.
-type period struct {
-	timeRange
-	after   uint64    // the batch that must be stored first
-	sealed  time.Time // when its oldest new event was sealed; zero if unknown
-	writes  int       // how often missing rows were written
-	retryAt time.Time
-}
-
 // A deriver keeps the change rows equal to what follows from the signed events. Each sealed batch and each gap gives it
-// a period to compare, and a start gives it the whole archive. A period is done once no row is missing, so the rows are
-// its only state. Every replica does this for all batches.
+// a period to compare, and a start gives it the days that have changed since they were last compared. A period is done
+// once no row is missing. Every replica does this for all batches.
 type deriver struct {
 	*Archiver
-	waiting, chunks []period // chunks are due and small, oldest first
-	gaps            []gap.Gap
-	expected        map[stream.Consumer]uint64 // the last event that was waiting at the previous step
-	chained         map[string]chainedSeals    // by series
+	schedule
+	gaps     []gap.Gap
+	expected map[stream.Consumer]uint64 // the last event that was waiting at the previous step
+	chained  map[string]chainedSeals    // by series
 
 	// sequence is the last batch, and stored the last up to which VictoriaLogs has all.
 	sequence, stored uint64
-	// span is what can be announced once no period is left.
+	// span and checked can be announced once no period is left.
 	span      change.Span
+	checked   checkedDays
 	announced time.Time
 }
 
@@ -63,21 +59,56 @@ func (a *Archiver) deriveChanges(ctx context.Context) {
 	})
 }
 
-// step compares one chunk, if one is due. It reports whether more are.
+// step advances one recent and one old period, so that neither kind waits for the other. It reports whether more are due.
 func (d *deriver) step(ctx context.Context) (more bool, err error) {
 	horizon, err := d.observe(ctx)
-	if err == nil && len(d.chunks) == 0 {
-		err = errors.Join(d.announce(ctx), d.plan(ctx, horizon))
+	if err == nil {
+		err = d.announce(ctx)
 	}
-	last := len(d.chunks) - 1
-	if err != nil || last < 0 || d.chunks[last].to.After(horizon) {
+	if err != nil {
 		return false, err
 	}
-	if err := d.reconcile(ctx, d.chunks[last], horizon); err != nil {
-		return false, err
+	d.plan(horizon, d.stored)
+	for _, queue := range []*periods{&d.recent, &d.old} {
+		p, due := queue.pop(horizon)
+		if !due {
+			continue
+		}
+		parts, failure := d.advance(ctx, p, horizon)
+		if failure != nil {
+			p.failures++
+			p.retryAt = time.Now().Add(min(d.options.Wait<<min(p.failures, 16), maxRetryDelay))
+			d.waiting, err = append(d.waiting, p), errors.Join(err, failure)
+			continue
+		}
+		*queue = append(*queue, parts...)
+		more = more || len(*queue) > 0
 	}
-	d.chunks = d.chunks[:last]
-	return last > 0, nil
+	return more, err
+}
+
+// advance compares a period that is small enough, and splits any other.
+func (d *deriver) advance(ctx context.Context, p period, horizon time.Time) (parts []period, err error) {
+	querying, cancel := context.WithTimeout(ctx, queriesTimeout)
+	defer cancel()
+	var ranges []timeRange
+	switch {
+	case p.size == oneChunk:
+		return nil, d.reconcile(ctx, p, horizon)
+	case p.size == wholeArchive:
+		ranges, err = d.changedDays(querying, p.to)
+		p.size = anySize
+	case p.to.Sub(p.from) > 2*oneDay:
+		ranges, err = d.options.Archive.splitByDay(querying, p.timeRange)
+	default:
+		ranges, err = d.options.Archive.chunks(querying, timeRange{p.from, earliest(p.to.Add(attribution.CommitBefore), horizon)})
+		p.size = oneChunk
+	}
+	p.failures = 0
+	for _, p.timeRange = range ranges {
+		parts = append(parts, p)
+	}
+	return parts, err
 }
 
 // observe collects new periods. It returns the time before which VictoriaLogs has all events that are expected, which is
@@ -93,7 +124,7 @@ func (d *deriver) observe(ctx context.Context) (horizon time.Time, err error) {
 		queueing = queueing || waiting >= d.options.Batch || waiting > 0 && (!known || acknowledged < expected)
 		d.expected[consumer] = acknowledged + uint64(waiting)
 	}
-	if err := errors.Join(d.addBatches(ctx, now), d.addGaps(ctx)); err != nil {
+	if err := errors.Join(d.addGaps(ctx), d.addBatches(ctx, now)); err != nil {
 		return horizon, err
 	}
 	stored, waiting, err := d.options.Stream.Progress(ctx, stream.ArchiverBatches)
@@ -117,10 +148,14 @@ func (d *deriver) addBatches(ctx context.Context, now time.Time) error {
 	if err := c.follow(ctx); err != nil {
 		return err
 	}
-	if !c.continuous {
+	if !c.continuous { // these two periods include the known gaps and batches
 		recent := now.Add(-d.options.Deadline)
-		d.waiting = []period{{timeRange: timeRange{to: recent}, after: c.sequence}, {timeRange: timeRange{recent, now}, after: c.sequence}}
-		d.chunks, d.span = nil, change.Span{From: now.UTC(), Until: now.UTC()}
+		d.schedule = schedule{waiting: periods{
+			{timeRange: timeRange{to: recent}, size: wholeArchive, after: c.sequence},
+			{timeRange: timeRange{recent.Add(-attribution.CommitAfter), now}, after: c.sequence},
+		}}
+		d.span = change.Span{From: now.UTC(), Until: now.UTC()}
+		c.sealedPeriods = slices.DeleteFunc(c.sealedPeriods, func(p period) bool { return p.to.Before(now) })
 	}
 	for _, p := range c.sealedPeriods {
 		p.from, p.to = p.from.Add(-attribution.CommitAfter), p.to.Add(time.Microsecond) // a commit decides about an earlier request
@@ -150,39 +185,16 @@ func (d *deriver) addGaps(ctx context.Context) error {
 	return nil
 }
 
-// plan merges the periods that are due and splits them into chunks.
-func (d *deriver) plan(ctx context.Context, horizon time.Time) error {
-	var due, later, chunks []period
-	slices.SortFunc(d.waiting, func(a, b period) int { return a.from.Compare(b.from) })
-	for _, p := range d.waiting {
-		switch last := len(due) - 1; {
-		case p.after > d.stored || p.to.After(horizon) || time.Now().Before(p.retryAt):
-			later = append(later, p)
-		case last >= 0 && !p.from.After(due[last].to):
-			due[last].to, due[last].sealed, due[last].writes = latest(due[last].to, p.to), earliest(due[last].sealed, p.sealed), min(due[last].writes, p.writes)
-		default:
-			due = append(due, p)
-		}
-	}
-	for _, p := range due {
-		querying, cancel := context.WithTimeout(ctx, queriesTimeout)
-		ranges, err := d.options.Archive.chunks(querying, timeRange{p.from, earliest(p.to.Add(attribution.CommitBefore), horizon)})
-		if cancel(); err != nil {
-			return err
-		}
-		for _, p.timeRange = range ranges {
-			chunks = append(chunks, p)
-		}
-	}
-	d.waiting, d.chunks = later, chunks
-	return nil
-}
-
 // reconcile writes the missing rows of a chunk. If there are any, the chunk is compared again when they are stored.
 func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time) error {
-	o := ChangeOptions{Own: d.options.Own, JoinOptions: attribution.JoinOptions{Now: horizon.Add(d.options.Deadline), Deadline: d.options.Deadline, Gaps: d.gaps}}
+	o := ChangeOptions{Own: d.options.Own, JoinOptions: attribution.JoinOptions{Now: horizon.Add(d.options.Deadline), Deadline: d.options.Deadline}}
 	querying, cancel := context.WithTimeout(ctx, queriesTimeout)
 	defer cancel()
+	uncovered, err := d.uncovered(querying, chunk.timeRange)
+	if err != nil {
+		return err
+	}
+	o.Gaps = slices.Concat(change.SignedGaps(d.gaps), uncovered)
 	comparison, err := d.options.Archive.compareChanges(querying, chunk.timeRange, o, func(seal row) (bool, error) {
 		trusted, err := d.trusts(ctx, seal)
 		if last, _ := readTime(seal, fieldTime); !trusted && err == nil {
@@ -205,6 +217,14 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	if len(rows) == 0 {
 		return nil
 	}
+	after, err := d.uncovered(querying, chunk.timeRange)
+	if err != nil {
+		return err
+	}
+	if len(after) > len(uncovered) {
+		return errors.New("VictoriaLogs lost rows while they were compared")
+	}
+	d.checked.forget(chunk.timeRange)
 	if chunk.writes > 1 {
 		d.options.Log.Warn("resending change rows that VictoriaLogs did not store", "rows", len(rows), "from", chunk.from, "until", chunk.to)
 		chunk.retryAt = time.Now().Add(d.options.Settle << min(chunk.writes, 8))
@@ -214,70 +234,60 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	}
 	d.chain.mu.Lock()
 	defer d.chain.mu.Unlock()
-	chunk.after, chunk.writes = d.chain.sequence, chunk.writes+1
+	chunk.after, chunk.writes, chunk.failures = d.chain.sequence, chunk.writes+1, 0
 	d.waiting = append(d.waiting, chunk)
 	return nil
 }
 
+// uncovered returns the times around a chunk in which the absence of an event proves nothing, other than recorded gaps.
+// A restore of VictoriaLogs records none.
+func (d *deriver) uncovered(ctx context.Context, chunk timeRange) (gaps []gap.Gap, err error) {
+	heads, _, err := NewestSeals(ctx, d.options.Stream)
+	if err != nil && !errors.Is(err, stream.ErrNotFound) {
+		return nil, err
+	}
+	known := coverage.Archive{Now: time.Now(), Retention: d.bounds(ctx).past}
+	around := Query{Start: chunk.from, End: chunk.to}.widened()
+	if err := d.options.Archive.surveySeals(ctx, around, heads, &known); err != nil {
+		return nil, err
+	}
+	for _, span := range known.Removed {
+		gaps = append(gaps, gap.Gap{From: span.From, Until: span.Until, FoundAt: known.Now})
+	}
+	return gaps, nil
+}
+
 // announce says in the stream which changes have their rows. The projector copies that to where verify reads it.
 func (d *deriver) announce(ctx context.Context) error {
-	c, span := d.chain, d.span
-	for _, p := range d.waiting {
+	c, span, now := d.chain, d.span, time.Now().UTC()
+	isFuture := func(t time.Time) bool { return t.After(now.Add(ledger.ClockSkew)) } // it comes from a clock that was fast
+	if isFuture(span.Until) {
+		span.Until = now.Add(-ledger.ClockSkew)
+	}
+	for _, p := range slices.Concat(d.waiting, d.recent, d.old) {
 		span.Until = earliest(span.Until, p.sealed)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.sequence == 0 || !span.Until.After(c.derived.Until) || time.Since(d.announced) < d.options.Settle {
+	changed := span.Until.After(c.derived.Until) || isFuture(c.derived.Until)
+	if c.sequence == 0 || !changed || time.Since(d.announced) < d.options.Settle {
 		return nil
 	}
-	span.From, span.Skipped = cmp.Or(c.derived.From, span.From), latest(c.derived.Skipped, span.Skipped)
+	span.From, span.Skipped = earliest(cmp.Or(c.derived.From, span.From), now), latest(c.derived.Skipped, span.Skipped)
+	complete := !span.Until.IsZero()
+	if complete {
+		c.checked = maps.Clone(d.checked)
+	}
 	err := c.appendUnsealed(ctx, nil, span)
 	if errors.Is(err, stream.ErrConflict) || errors.Is(err, stream.ErrFull) {
 		return nil // the next step tries again
+	}
+	if !complete {
+		return err
 	}
 	if err == nil && d.announced.IsZero() {
 		d.options.Log.Info("all archived changes have their rows")
 	}
 	d.announced = time.Now()
 	return err
-}
-
-// chainedSeals are the digests of the seals that lead up to the head of a series.
-type chainedSeals struct {
-	head    Head
-	digests map[string]bool
-}
-
-// trusts reports whether mintlog wrote a seal. The archiver knows only its current key, so it accepts a seal by another
-// key if the chain of digests from the stream's newest seal leads to it. Nobody can extend that chain with a leaked key.
-func (d *deriver) trusts(ctx context.Context, seal row) (bool, error) {
-	series, digest := seal[fieldSeries], digestOf([]byte(seal[fieldSeal]))
-	if d.chained[series].digests[digest] || signerOf(seal).Equal(d.options.Key.Public()) {
-		return true, nil
-	}
-	heads, _, err := NewestSeals(ctx, d.options.Stream)
-	if errors.Is(err, stream.ErrNotFound) || err == nil && heads[series] == d.chained[series].head {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, queriesTimeout)
-	defer cancel()
-	day, previous := startOf(series), map[string]string{}
-	if err := d.options.Archive.scan(ctx, day, day.Add(oneDay), sealSource, exactly(fieldSeries, series)+" | fields "+fieldSeal, func(r row) error {
-		if s, err := parseSeal(r); err == nil {
-			previous[digestOf([]byte(r[fieldSeal]))] = s.Previous
-		}
-		return nil
-	}); err != nil {
-		return false, err
-	}
-	chained := chainedSeals{heads[series], map[string]bool{}}
-	for link := chained.head.Digest; link != ""; link = previous[link] {
-		chained.digests[link] = true
-	}
-	maps.DeleteFunc(d.chained, func(other string, _ chainedSeals) bool { return startOf(other).Sub(day).Abs() > oneDay })
-	d.chained[series] = chained
-	return chained.digests[digest], nil
 }

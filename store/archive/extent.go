@@ -22,15 +22,20 @@ import (
 func (a *Archive) Survey(ctx context.Context, q Query, heads Heads, known *coverage.Archive) error {
 	bounds, _ := a.retention(ctx) // a proxy may not show it
 	known.Retention = bounds.past
+	if known.Retention == 0 || known.Installed.IsZero() || known.Installed.After(q.Start) {
+		var err error
+		if known.Oldest, err = a.oldestRow(ctx, q.Start.Truncate(oneDay)); err != nil {
+			return err
+		}
+	}
+	return a.surveySeals(ctx, q, heads, known)
+}
+
+// surveySeals adds the time of the newest seal, and the batches that are missing in the days of the query's range.
+func (a *Archive) surveySeals(ctx context.Context, q Query, heads Heads, known *coverage.Archive) error {
 	from, until := q.Start.Truncate(oneDay), q.End
 	if !until.IsZero() {
 		until = until.Add(oneDay - 1).Truncate(oneDay)
-	}
-	if known.Retention == 0 || known.Installed.IsZero() || known.Installed.After(q.Start) {
-		var err error
-		if known.Oldest, err = a.oldestRow(ctx, from); err != nil {
-			return err
-		}
 	}
 	type count struct{ seals, highest int }
 	counts, newest := map[string]count{}, from

@@ -52,6 +52,8 @@ type Seal struct {
 	Rows map[string]Rows `json:"rows"`
 	// Heads are the newest seals of all other series, in the first seal of one: a day that is missing is missed.
 	Heads Heads `json:"heads,omitempty"`
+	// RetentionSeconds is the retention that VictoriaLogs reported at the time, or 0.
+	RetentionSeconds int64 `json:"retentionSeconds,omitempty"`
 }
 
 // Rows are the times of rows in microseconds, and their digests in the same order.
@@ -201,6 +203,7 @@ type envelope struct {
 	FirstChange time.Time   `json:"firstChange,omitzero"`
 	LastChange  time.Time   `json:"lastChange,omitzero"`
 	Derived     change.Span `json:"derived,omitzero"` // an archiver that writes no change rows drops it
+	Checked     checkedDays `json:"checked,omitempty"`
 }
 
 // gapSource is the source of the gap that the loss of the batch leaves. It lets verify excuse exactly this batch.
@@ -215,6 +218,7 @@ func (c *chain) seal(entries []entry) (e envelope, lines [][]byte, err error) {
 	now, day := time.Now().UTC().Truncate(time.Microsecond), entries[0].day()
 	series, before := c.heads.of(day)
 	s := Seal{Version: sealVersion, Cluster: c.cluster, Batch: newID(), Series: series, Number: before.Number + 1, Previous: before.Digest, At: now, Since: c.since, Rows: map[string]Rows{}}
+	s.RetentionSeconds = c.retention.Load()
 	if s.Since.IsZero() {
 		s.Since = now
 	}
@@ -237,6 +241,6 @@ func (c *chain) seal(entries []entry) (e envelope, lines [][]byte, err error) {
 	}
 	return envelope{
 		Version: sealVersion, Batch: s.Batch, Rows: len(entries) + 1, First: first, Last: last, Key: c.key.Public().(ed25519.PublicKey), Since: s.Since,
-		Heads: c.heads.with(s.Series, Head{s.Number, digest}), SealedAt: now, Derived: c.derived,
+		Heads: c.heads.with(s.Series, Head{s.Number, digest}), SealedAt: now, Derived: c.derived, Checked: c.checked,
 	}, append(lines, seal), nil
 }

@@ -47,6 +47,7 @@ const (
 	ReasonAbandoned        Reason = "Abandoned"
 	ReasonDiskLimit        Reason = "DiskLimit"
 	ReasonChangeRows       Reason = "ChangeRows"
+	ReasonShorterRetention Reason = "ShorterRetention"
 )
 
 // A Doubt is something that could not be verified, but is no evidence of tampering.
@@ -138,10 +139,11 @@ var (
 	doubtPartialDay = Doubt{Reason: ReasonPartialDay, Message: "the export covers only part of this day: export whole UTC days and pass the first one as --since"}
 	doubtRetention  = Doubt{Reason: ReasonUnknownRetention, Message: "the oldest signed days are gone and VictoriaLogs does not report its retention: pass --since"}
 
-	doubtExpired     = Doubt{Reason: ReasonExpired, Message: "all signed days are older than the retention or --since and have expired, so there is no row to check"}
-	doubtBeforeSince = Doubt{Reason: ReasonExpired, Message: "signed rows are missing from before the checked range"}
-	doubtAbandoned   = Doubt{Reason: ReasonAbandoned, Fatal: true, Message: "the archiver abandoned batches that VictoriaLogs did not store"}
-	doubtDiskLimit   = Doubt{Reason: ReasonDiskLimit, Fatal: true, Message: "the oldest signed days are gone and VictoriaLogs has a disk limit: raise it, or pass the oldest day you expect as --since"}
+	doubtExpired          = Doubt{Reason: ReasonExpired, Message: "all signed days are older than the retention or --since and have expired, so there is no row to check"}
+	doubtBeforeSince      = Doubt{Reason: ReasonExpired, Message: "signed rows are missing from before the checked range"}
+	doubtAbandoned        = Doubt{Reason: ReasonAbandoned, Fatal: true, Message: "the archiver abandoned batches that VictoriaLogs did not store"}
+	doubtShorterRetention = Doubt{Reason: ReasonShorterRetention, Fatal: true, Message: "the oldest signed days are gone, and may have expired under a shorter retention: accept the loss, or pass the oldest day you expect as --since"}
+	doubtDiskLimit        = Doubt{Reason: ReasonDiskLimit, Fatal: true, Message: "the oldest signed days are gone and VictoriaLogs has a disk limit: raise it, or pass the oldest day you expect as --since"}
 )
 
 func earliest(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }

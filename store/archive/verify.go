@@ -80,7 +80,7 @@ type checker struct {
 	batchGaps    map[string][]batchGap // by series
 	oldestDay    time.Time             // that has any row
 	hasDiskLimit func() bool           // nil for an export
-	checkDerived func() error          // nil for an export
+	changes      *changeChecker        // nil for an export, and if no change rows are expected
 }
 
 func newChecker(cluster string, o VerifyOptions) *checker {
@@ -116,8 +116,8 @@ func (c *checker) run(sources ...rowSource) (Verdict, error) {
 	}
 	c.checkChains()
 	c.checkKeys()
-	if c.checkDerived != nil {
-		if err := c.checkDerived(); err != nil {
+	if c.changes != nil {
+		if err := c.changes.finish(); err != nil {
 			return Verdict{}, err
 		}
 	}
@@ -126,29 +126,31 @@ func (c *checker) run(sources ...rowSource) (Verdict, error) {
 	return c.verdict, nil
 }
 
-// Verify checks what VictoriaLogs has, one day after the other.
+// Verify checks what VictoriaLogs has, one day after the other, newest first.
 func (a *Archive) Verify(ctx context.Context, o VerifyOptions) (Verdict, error) {
 	days, err := a.days(ctx)
 	if err != nil {
 		return Verdict{}, err
 	}
-	var sources []rowSource
-	for _, day := range days {
-		sources = append(sources, func(kind rowKind, handle func(row) error) error {
-			return a.day(ctx, day, kind, rowsTogether, handle)
-		})
-	}
 	c := newChecker(a.cluster, o)
 	c.hasDiskLimit = sync.OnceValue(func() bool { return a.hasDiskLimit(ctx) })
-	c.checkDerived = func() error { return c.checkChangeRows(ctx, a) }
+	if c.changes, err = newChangeChecker(ctx, a, c); err != nil {
+		return Verdict{}, err
+	}
+	var sources []rowSource
+	for _, day := range slices.Backward(days) {
+		sources = append(sources, func(kind rowKind, handle func(row) error) error {
+			return a.day(ctx, day, kind, rowsTogether, handle, c.changes.endWindow)
+		})
+	}
 	if len(days) > 0 {
 		c.oldestDay = days[0]
 	}
 	return c.run(sources...)
 }
 
-// rowsTogether is how many rows are asked for at a time, about: VictoriaLogs ends what takes longer than 30 s.
-const rowsTogether = 50_000
+// rowsTogether is how many rows are asked for at a time, about. Their events are held in memory and sorted.
+const rowsTogether = 5000
 
 // selection returns the log source and the filter of a kind. Other pipelines' rows are selected only if mintlog would
 // archive the same request.
@@ -162,23 +164,35 @@ func (k rowKind) selection() (source, filter string) {
 	return logSource, exactly(fieldBatch, "") + " (!" + exactly(fieldEventID, "") + " or " + Query{}.filter() + " or " + Query{KMS: true}.filter() + ")"
 }
 
-// day calls handle with each row of one kind on a day.
-func (a *Archive) day(ctx context.Context, day time.Time, kind rowKind, together int, handle func(row) error) error {
+// day calls handle with each row of one kind on a day. It reads windows newest first, and calls endWindow after each.
+func (a *Archive) day(ctx context.Context, day time.Time, kind rowKind, together int, handle func(row) error, endWindow func() error) error {
 	source, filter := kind.selection()
-	counts := map[time.Time]int{}
-	if err := a.count(ctx, day, day.Add(oneDay), source, filter, "1m", counts); err != nil {
-		return err
-	}
-	counted := 0
-	for i, minute := range slices.SortedFunc(maps.Keys(counts), time.Time.Compare) {
-		if counted += counts[minute]; counted >= together || i == len(counts)-1 {
-			if err := a.scan(ctx, day, minute.Add(time.Minute), source, filter, handle); err != nil {
-				return err
-			}
-			day, counted = minute.Add(time.Minute), 0
+	windows, err := a.windows(ctx, day, source, filter, together)
+	for _, w := range windows {
+		if err := a.scan(ctx, w.from, w.to, source, filter, handle); err != nil {
+			return err
+		}
+		if err := endWindow(); err != nil {
+			return err
 		}
 	}
-	return nil
+	return err
+}
+
+// windows splits a day into ranges of about so many matching rows, newest first. There are none if it has no such rows.
+func (a *Archive) windows(ctx context.Context, day time.Time, source, filter string, together int) (windows []timeRange, err error) {
+	counts, rows, to := map[time.Time]int{}, 0, day.Add(oneDay)
+	if err := a.count(ctx, day, to, source, filter, "10s", counts); err != nil {
+		return nil, err
+	}
+	for i, from := range slices.Backward(slices.SortedFunc(maps.Keys(counts), time.Time.Compare)) {
+		if rows += counts[from]; i == 0 {
+			windows = append(windows, timeRange{day, to})
+		} else if rows >= together {
+			windows, to, rows = append(windows, timeRange{from, to}), from, 0
+		}
+	}
+	return windows, nil
 }
 
 // days are those with rows of this cluster, the oldest first.

@@ -2,11 +2,14 @@ package archive
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -15,16 +18,144 @@ var (
 	doubtNewerRows  = Doubt{Reason: ReasonChangeRows, Fatal: true, Message: "change rows have an unknown version: upgrade mintlog, and if they remain, treat them as forged"}
 )
 
-// checkChangeRows must run after the raw rows have been checked.
-func (c *checker) checkChangeRows(ctx context.Context, a *Archive) error {
-	days := map[time.Time]int{}
-	if err := a.count(ctx, time.Time{}, time.Time{}, change.Source, "", "1d", days); err != nil || len(days) == 0 && c.ChangeRows.Until.IsZero() {
-		return err
+// joinLag is how far the Joiner must have passed a stored row until no other change can claim it.
+const joinLag = 2*attribution.CommitAfter + 2*time.Second
+
+// A changeChecker compares the change rows with the signed events while those are checked, so that no row is read
+// twice. It moves back in time and holds a few minutes of both. A nil one does nothing.
+type changeChecker struct {
+	*checker
+	comparison *change.Comparison
+	join       func(attribution.Record) error
+	flush      func() error
+	// loadUntil adds the stored rows that are newer than a time to the comparison.
+	loadUntil func(time.Time) error
+
+	window  []*attribution.Record // in any order
+	missing []missingRow          // judged last, when all losses are known
+}
+
+type missingRow struct {
+	at         time.Time
+	namespace  string
+	correction bool
+}
+
+// newChangeChecker returns nil if the archive has no change rows and none are announced.
+func newChangeChecker(ctx context.Context, a *Archive, c *checker) (*changeChecker, error) {
+	rows, seals := map[time.Time]int{}, map[time.Time]int{}
+	if err := a.count(ctx, time.Time{}, time.Time{}, change.Source, "", "1d", rows); err != nil || len(rows) == 0 && c.ChangeRows.Until.IsZero() {
+		return nil, err
 	}
-	chunks, err := a.chunks(ctx, timeRange{})
+	if err := a.count(ctx, time.Time{}, time.Time{}, sealSource, "", "1d", seals); err != nil {
+		return nil, err
+	}
+	oldest := c.Now.Truncate(oneDay)
+	for day := range seals {
+		oldest = earliest(oldest, day)
+	}
+	cutOff, err := a.isCutOff(ctx, oldest)
 	if err != nil {
+		return nil, err
+	}
+	cc := &changeChecker{checker: c, comparison: change.NewComparison(a.cluster)}
+	cc.loadUntil = a.changeRowLoader(ctx, slices.SortedFunc(maps.Keys(rows), time.Time.Compare), cc.comparison)
+	o := attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: change.SignedGaps(c.Gaps), Wanted: cc.comparison.Wants}
+	cc.join, cc.flush = change.Query{}.Joiner(o, func(joined *attribution.Change) error {
+		if !cutOff || !dependsOnDayBefore(joined, oldest) {
+			cc.comparison.AddChange(joined)
+		}
+		return nil
+	})
+	return cc, nil
+}
+
+// changeRowLoader returns a function that adds the change rows of some days to a comparison, back to a given time.
+func (a *Archive) changeRowLoader(ctx context.Context, days []time.Time, comparison *change.Comparison) func(time.Time) error {
+	var windows []timeRange
+	return func(until time.Time) (err error) {
+		for err == nil {
+			switch last := len(days) - 1; {
+			case len(windows) > 0 && windows[0].to.After(until):
+				err = a.scan(ctx, windows[0].from, windows[0].to, change.Source, "", func(r row) error {
+					comparison.AddStored(change.Row(r))
+					return nil
+				})
+				windows = windows[1:]
+			case len(windows) == 0 && last >= 0:
+				windows, err = a.windows(ctx, days[last], change.Source, "", rowsTogether)
+				days = days[:last]
+			default:
+				return nil
+			}
+		}
 		return err
 	}
+}
+
+func (c *changeChecker) addSigned(r row, e event.Event) {
+	if c != nil {
+		record := recordOf(r, e, c.Own, attribution.Signed)
+		c.window = append(c.window, &record)
+	}
+}
+
+// endWindow joins the events that were added since the last call. They must be older than all before them.
+func (c *changeChecker) endWindow() error {
+	if c == nil || len(c.window) == 0 {
+		return nil
+	}
+	slices.SortFunc(c.window, func(a, b *attribution.Record) int { return b.FiledAt.Compare(a.FiledAt) })
+	reached := c.window[len(c.window)-1].FiledAt
+	if err := c.loadUntil(reached.Add(-attribution.CommitBefore)); err != nil {
+		return err
+	}
+	var joined time.Time
+	for _, record := range c.window {
+		if !attribution.Relevant(&record.Event) { // the Joiner does not advance for it
+			continue
+		}
+		if err := c.join(*record); err != nil {
+			return err
+		}
+		joined = record.FiledAt
+	}
+	if c.window = nil; !joined.IsZero() {
+		c.settle(joined.Add(joinLag))
+	}
+	return nil
+}
+
+// settle checks the stored rows after a time, and takes them and the missing ones out of the comparison.
+func (c *changeChecker) settle(after time.Time) {
+	stored, missing := c.comparison.Stored, c.comparison.Missing
+	for id := range stored {
+		_, replaced := missing[id]
+		stored[id] = slices.DeleteFunc(stored[id], func(s *change.Stored) bool {
+			if !s.Time.After(after) {
+				return false
+			}
+			c.checkChangeRow(s, replaced)
+			return true
+		})
+		if len(stored[id]) == 0 {
+			delete(stored, id)
+		}
+	}
+	for id, m := range missing {
+		if at := m.Time(); at.After(after.Add(attribution.CommitBefore)) { // its stored row can be that of an earlier commit
+			c.missing = append(c.missing, missingRow{at, m.Row["namespace"], m.Correction})
+			delete(missing, id)
+		}
+	}
+}
+
+// finish must run after the raw rows and the chains have been checked.
+func (c *changeChecker) finish() error {
+	if err := errors.Join(c.loadUntil(time.Time{}), c.flush()); err != nil {
+		return err
+	}
+	c.settle(time.Time{})
 	var underived []*link
 	for _, l := range c.links {
 		if l.trusted && !l.sealedAt.Before(c.ChangeRows.Until) {
@@ -34,41 +165,25 @@ func (c *checker) checkChangeRows(ctx context.Context, a *Archive) error {
 	// Lost raw rows leave other changes than the archiver saw. A restore of VictoriaLogs also loses the change rows of the
 	// events shortly before.
 	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), gap.Gap.OfLog)
-	lossy, lead := len(c.differences)+len(losses) > 0, max(c.Deadline, attribution.DefaultDeadline)+arriving
-	o := ChangeOptions{Own: c.Own, JoinOptions: attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: c.Gaps}}
-	for _, chunk := range chunks {
-		c.Tell(chunk.from.Format(time.DateOnly), c.verdict.Rows+c.verdict.ChangeRows)
-		comparison, err := a.compareChanges(ctx, chunk, o, func(seal row) (bool, error) {
-			l := c.links[digestOf([]byte(seal[fieldSeal]))]
-			return l != nil && l.trusted, nil
-		})
-		if err != nil {
-			return err
-		}
-		for id, rows := range comparison.Stored {
-			_, replaced := comparison.Missing[id]
-			for _, s := range rows {
-				if !s.Time.Before(chunk.from) && s.Time.Before(chunk.to) {
-					c.checkChangeRow(s, replaced)
-				}
-			}
-		}
-		for _, missing := range comparison.Missing {
-			at := missing.Time()
-			switch backfilled := at.Before(c.ChangeRows.From); {
-			case at.Before(c.Kept):
-			case missing.Correction && len(attribution.OpenGaps(c.Gaps, at.Add(-attribution.CommitBefore), at.Add(attribution.CommitAfter))) > 0:
-				// The gap is reported, and the archiver may not have seen it yet.
-			case len(attribution.OpenGaps(losses, at, at.Add(lead))) > 0:
-			case c.ChangeRows.Until.IsZero(), backfilled && at.Before(c.ChangeRows.Skipped.Add(attribution.CommitAfter)), slices.ContainsFunc(underived, func(l *link) bool {
-				return !at.Before(l.first.Add(-attribution.CommitAfter)) && !at.After(l.last.Add(attribution.CommitAfter))
-			}):
-				c.verdict.UnwrittenChangeRows++
-			case missing.Correction || lossy || backfilled:
-				c.doubt(doubtChangeRows, at, 1)
-			default:
-				c.reportChangeRow(Removed, missing.Row["namespace"], at)
-			}
+	lossy, lead := len(losses) > 0, max(c.Deadline, attribution.DefaultDeadline)+arriving
+	for key := range c.differences {
+		lossy = lossy || !key.changeRows
+	}
+	for _, missing := range c.missing {
+		at := missing.at
+		inOpenGap := len(attribution.OpenGaps(c.Gaps, at.Add(-attribution.CommitBefore), at.Add(attribution.CommitAfter))) > 0
+		switch backfilled := at.Before(c.ChangeRows.From); {
+		case at.Before(c.Kept):
+		case missing.correction && inOpenGap: // the gap is reported, and the archiver may not have seen it yet
+		case len(attribution.OpenGaps(losses, at, at.Add(lead))) > 0:
+		case c.ChangeRows.Until.IsZero(), backfilled && at.Before(c.ChangeRows.Skipped.Add(attribution.CommitAfter)), slices.ContainsFunc(underived, func(l *link) bool {
+			return !at.Before(l.first.Add(-attribution.CommitAfter)) && !at.After(l.last.Add(attribution.CommitAfter))
+		}):
+			c.verdict.UnwrittenChangeRows++
+		case missing.correction || lossy || backfilled:
+			c.doubt(doubtChangeRows, at, 1)
+		default:
+			c.reportChangeRow(Removed, missing.namespace, at)
 		}
 	}
 	return nil

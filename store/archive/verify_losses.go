@@ -1,8 +1,10 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -104,6 +106,8 @@ func (c *checker) addLoss(lost gap.Gap, cause *batchGap, rows int) (explained bo
 		d = doubtAbandoned
 	case c.isDroppedForSpace(day):
 		d = doubtDiskLimit
+	case c.hasExpired(day):
+		d = doubtShorterRetention
 	}
 	if cause != nil {
 		lost.Source, lost.Reason, lost.From, lost.Until = cause.Gap.Source, cause.Reason, cause.From, cause.End()
@@ -130,6 +134,27 @@ func (c *checker) isInAbandonedBatch(at time.Time) bool {
 func (c *checker) isDroppedForSpace(day time.Time) bool {
 	next := day.Add(oneDay)
 	return c.hasDiskLimit != nil && !next.After(c.Now) && (c.oldestDay.IsZero() || !next.After(c.oldestDay)) && c.hasDiskLimit()
+}
+
+// defaultRetention is VictoriaLogs' own default. It stands in for the retention in a seal that records none.
+const defaultRetention = 7 * oneDay
+
+// hasExpired reports whether a day is gone that was beyond the retention which VictoriaLogs had at some time. A seal's
+// retention can have applied until the next seal.
+func (c *checker) hasExpired(day time.Time) bool {
+	if c.export || !c.oldestDay.IsZero() && !day.Before(c.oldestDay) {
+		return false
+	}
+	links := slices.DeleteFunc(slices.Collect(maps.Values(c.links)), func(l *link) bool { return !l.trusted })
+	slices.SortFunc(links, func(a, b *link) int { return b.sealedAt.Compare(a.sealedAt) })
+	until := c.Now
+	for _, l := range links {
+		if day.Before(coverage.KeptFrom(until, cmp.Or(l.retention, defaultRetention))) {
+			return true
+		}
+		until = l.sealedAt
+	}
+	return false
 }
 
 var diskLimitFlag = regexp.MustCompile(`flag\{name="retention\.maxDisk\w+", value="[0.]*[1-9]`)

@@ -103,6 +103,7 @@ func (c *rowChecker) checkSealed(r row) error {
 		case !r.replayed():
 			c.signedEvents.add(copyIdentity(e))
 			c.signedRequests.add(requestKey(&e))
+			c.changes.addSigned(r, e)
 		case isChange(&e): // the seal proves only that a replay copied an unsigned row
 			c.doubt(doubtUnsigned, at, 1)
 		}

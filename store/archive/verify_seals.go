@@ -25,6 +25,7 @@ type link struct {
 	sealedAt, since          time.Time
 	first, last              time.Time // of its rows
 	heads                    Heads
+	retention                time.Duration // of VictoriaLogs when it was sealed; 0 if unknown
 	key                      ed25519.PublicKey
 
 	trusted  bool // a trusted key signed it, or a chain of digests leads to it from something trusted
@@ -52,6 +53,7 @@ func (c *checker) addSeal(r row) error {
 	l := &link{
 		series: s.Series, digest: digestOf([]byte(r[fieldSeal])), previous: s.Previous, number: s.Number,
 		sealedAt: s.At, since: s.Since, first: at, last: at, heads: s.Heads, key: key, trusted: c.trusts(key),
+		retention: time.Duration(s.RetentionSeconds) * time.Second,
 	}
 	for _, rows := range s.Rows {
 		for _, at := range rows.Times {

@@ -261,7 +261,7 @@ func TestADayIsReadInSeveralQuestionsEachRowOnce(t *testing.T) {
 	v.show()
 	for _, together := range []int{1, 7, 1000} {
 		seen := map[string]int{}
-		require.NoError(t, v.archive().day(t.Context(), day, unbatchedRows, together, func(r row) error { seen[r[fieldEventID]]++; return nil }))
+		require.NoError(t, v.archive().day(t.Context(), day, unbatchedRows, together, func(r row) error { seen[r[fieldEventID]]++; return nil }, func() error { return nil }))
 		assert.Len(t, seen, 101)
 		for _, times := range seen {
 			assert.Equal(t, 1, times)
