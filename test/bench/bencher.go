@@ -30,6 +30,9 @@ import (
 type options struct {
 	applications int           // of the scenario of that name
 	events       int           // of the scenario verify
+	archived     int           // events of the scenarios restart and verifyrows
+	denied       int           // requests a second of the scenario burst
+	burst        time.Duration // the longer of its two bursts
 	flood        time.Duration // how long the scenario of that name floods
 	profiles     string        // directory for CPU profiles; empty: none are taken
 }

@@ -74,8 +74,9 @@ func (b *bencher) backfill(ctx context.Context) (figures []figure, err error) {
 	return figures, err
 }
 
-func (b *bencher) withChangesRun(ctx context.Context, name string, external bool, use func(*changesRun) error) (err error) {
-	r := &changesRun{events: 5 * b.options.events, keyFile: b.path(name + ".key")}
+// withEmptyRun starts the servers.
+func (b *bencher) withEmptyRun(ctx context.Context, name string, external bool, use func(*changesRun) error) (err error) {
+	r := &changesRun{keyFile: b.path(name + ".key")}
 	if r.key, err = archive.OpenKey(r.keyFile); err != nil {
 		return err
 	}
@@ -95,6 +96,20 @@ func (b *bencher) withChangesRun(ctx context.Context, name string, external bool
 		return err
 	}
 	defer r.stream.Close()
+	return use(r)
+}
+
+func (b *bencher) withChangesRun(ctx context.Context, name string, external bool, use func(*changesRun) error) error {
+	return b.withEmptyRun(ctx, name, external, func(r *changesRun) error {
+		if err := r.publishMints(ctx, 5*b.options.events); err != nil {
+			return err
+		}
+		return use(r)
+	})
+}
+
+func (r *changesRun) publishMints(ctx context.Context, events int) error {
+	r.events = events
 	fmt.Fprintf(os.Stderr, "publishing %d events\n", r.events)
 	mints := r.events / 2
 	begin := time.Now().Add(-time.Hour - time.Duration(mints)*time.Second)
@@ -108,7 +123,7 @@ func (b *bencher) withChangesRun(ctx context.Context, name string, external bool
 			list = nil
 		}
 	}
-	return use(r)
+	return nil
 }
 
 func mintWithCommit(at time.Time, account, n int) []event.Event {
@@ -135,28 +150,40 @@ func (r *changesRun) archive(ctx context.Context, withRows bool) (float64, error
 	return rateOf(ctx, float64(r.events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") })
 }
 
-func (r *changesRun) backfill(ctx context.Context, logFile string) ([]figure, error) {
+func (r *changesRun) startArchiver(ctx context.Context, logFile string) (*process.Process, error) {
 	binary, err := process.Binary("mintlog")
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintln(os.Stderr, "backfilling")
-	began := time.Now()
-	archiver, err := process.Start(ctx, process.Options{Name: "mintlog-archive", Path: binary, LogFile: logFile, Arguments: []string{
+	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: binary, LogFile: logFile, Arguments: []string{
 		"archive", "--nats=" + r.nats, "--victorialogs=" + r.logs.URL, "--key-file=" + r.keyFile, "--own-user=" + auditlog.MintServer,
 		"--attribution-deadline=" + changesDeadline.String(), "--metrics-address=",
 	}})
+}
+
+// awaitRows waits until the archiver announces the rows of all events sealed by a time, and returns its peak memory.
+func (r *changesRun) awaitRows(ctx context.Context, archiver *process.Process, sealed time.Time) (peak float64, err error) {
+	for complete := false; !complete; {
+		span, spanErr := archive.ChangeRowSpan(ctx, r.stream)
+		if peak, err = memory(archiver.PID(), "VmHWM"); errors.Join(err, spanErr, pause(ctx, time.Second)) != nil {
+			return 0, errors.Join(err, spanErr, ctx.Err())
+		}
+		complete = span.Until.After(sealed)
+	}
+	return peak, nil
+}
+
+func (r *changesRun) backfill(ctx context.Context, logFile string) ([]figure, error) {
+	fmt.Fprintln(os.Stderr, "backfilling")
+	began := time.Now()
+	archiver, err := r.startArchiver(ctx, logFile)
 	if err != nil {
 		return nil, err
 	}
 	defer archiver.Kill()
-	var peak float64
-	for complete := false; !complete; {
-		span, spanErr := archive.ChangeRowSpan(ctx, r.stream)
-		if peak, err = memory(archiver.PID(), "VmHWM"); errors.Join(err, spanErr, pause(ctx, time.Second)) != nil {
-			return nil, errors.Join(err, spanErr, ctx.Err())
-		}
-		complete = span.Until.After(began)
+	peak, err := r.awaitRows(ctx, archiver, began)
+	if err != nil {
+		return nil, err
 	}
 	took := time.Since(began)
 	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2) {

@@ -27,6 +27,9 @@ func main() {
 	var o options
 	flag.IntVar(&o.applications, "applications", 10_000, "how many applications the scenario of that name has; the goals are for 10,000")
 	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has")
+	flag.IntVar(&o.archived, "archived", 1_000_000, "how many events the scenarios restart and verifyrows have; the goals are for a million")
+	flag.IntVar(&o.denied, "denied", 1000, "how many denied requests a second the scenario burst has; the goal is for 1,000")
+	flag.DurationVar(&o.burst, "burst", 15*time.Minute, "how long the longer burst of the scenario of that name lasts; the other lasts a tenth")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
 	flag.Parse()

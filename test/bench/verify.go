@@ -31,6 +31,9 @@ import (
 // mintsEach is how many mints an account has, each with its commit.
 const mintsEach = 5
 
+// accountSpacing spreads the mints of 100,000 accounts over the two hours until their next.
+const accountSpacing = 70 * time.Millisecond
+
 func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	return b.verifyEvents(ctx, "verify", b.options.events)
 }
@@ -54,15 +57,8 @@ func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]
 	defer s.Close() // a second time where all goes well
 	accounts := events / mintsEach / 2
 	begin := time.Now().Add(-12 * time.Hour)
-	fmt.Fprintf(os.Stderr, "publishing %d events of %d accounts\n", events, accounts)
-	for account := 0; account < accounts; account += 100 {
-		var list []event.Event
-		for i := account; i < min(account+100, accounts); i++ {
-			list = append(list, eventsOf(begin, i)...)
-		}
-		if err := s.Publish(ctx, list); err != nil {
-			return nil, err
-		}
+	if err := publishAccounts(ctx, s, begin, accounts); err != nil {
+		return nil, err
 	}
 	archived := archive.New(logs.URL, archive.DefaultCluster, nil)
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -76,7 +72,7 @@ func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]
 		return nil, err
 	}
 	used = cpu()
-	took, resident, err := verifyAll(ctx, archived, begin, accounts, key.Public().(ed25519.PublicKey))
+	took, resident, err := verifyAll(ctx, archived, &seals.Record{Keys: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}}, begin, accounts)
 	verifying := cpu() - used
 	onCore := func(cpu time.Duration) string {
 		return perSecond(float64(events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
@@ -90,6 +86,20 @@ func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]
 		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ 2m for a million"},
 		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", memoryGoal},
 	}, err
+}
+
+func publishAccounts(ctx context.Context, s *stream.Stream, begin time.Time, accounts int) error {
+	fmt.Fprintf(os.Stderr, "publishing %d events of %d accounts\n", 2*mintsEach*accounts, accounts)
+	for account := 0; account < accounts; account += 100 {
+		var list []event.Event
+		for i := account; i < min(account+100, accounts); i++ {
+			list = append(list, eventsOf(begin, i)...)
+		}
+		if err := s.Publish(ctx, list); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // randomID is reproducible, and as incompressible as a real ID.
@@ -109,7 +119,7 @@ func accountNamed(i int) (namespace, credential string) {
 func eventsOf(begin time.Time, i int) []event.Event {
 	var list []event.Event
 	for n := range mintsEach {
-		e := auditlog.Mint(begin.Add(time.Duration(n)*2*time.Hour), i*mintsEach+n)
+		e := auditlog.Mint(begin.Add(time.Duration(n)*2*time.Hour+time.Duration(i)*accountSpacing), 0)
 		e.AuditID = randomID("audit", i, n).String()
 		e.ObjectRef.Namespace, e.ObjectRef.Name = accountNamed(i)
 		list = append(list, e, auditlog.Commit(e, time.Millisecond))
@@ -148,7 +158,7 @@ func archiveAll(ctx context.Context, to *archive.Archive, s *stream.Stream, key 
 	return rateOf(ctx, float64(events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") }) // and a seal
 }
 
-func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, accounts int, key ed25519.PublicKey) (time.Duration, float64, error) {
+func verifyAll(ctx context.Context, archived *archive.Archive, record *seals.Record, begin time.Time, accounts int) (time.Duration, float64, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the default, whatever GOGC the build used
 	debug.FreeOSMemory()
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the most resident counts from here
@@ -160,7 +170,7 @@ func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, 
 	}
 	began := time.Now()
 	report, err := verify.Cluster(ctx, verify.Options{
-		Archive: archived, Record: &seals.Record{Keys: []ed25519.PublicKey{key}}, OwnUsers: []string{auditlog.MintServer}, Now: began,
+		Archive: archived, Record: record, OwnUsers: []string{auditlog.MintServer}, Now: began,
 		Secrets: func(_ context.Context, handle func(*corev1.Secret)) error {
 			for i := range accounts {
 				handle(secretOf(begin, i))
@@ -173,7 +183,8 @@ func verifyAll(ctx context.Context, archived *archive.Archive, begin time.Time, 
 	}
 	took := time.Since(began)
 	resident, err := memory(os.Getpid(), "VmHWM")
-	if report.Result != verify.Intact || report.Accounts != accounts {
+	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows != accounts*mintsEach
+	if report.Result != verify.Intact || report.Accounts != accounts || lacksRows {
 		err = errors.Join(err, fmt.Errorf("an honest archive is %s, with %d of %d accounts: %+v", report.Result, report.Accounts, accounts, report.Log))
 	}
 	return took, resident - before, err
