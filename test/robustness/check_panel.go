@@ -50,6 +50,13 @@ func (c *check) panelBounds() (least, most map[panelClaim]int) {
 	}
 	for _, entry := range entries {
 		askers := c.askers(entry)
+		if !c.logged(askers) || c.erased(entry) { // LogsQL cannot check a commit's digest, so another request can inherit it
+			for _, rival := range c.asked[entry.AuditID] {
+				if !rival.done() && !slices.ContainsFunc(askers, func(a Answer) bool { return a.Caller == rival.Caller }) {
+					most[panelClaim{entry.Operation, rival.Caller}]++
+				}
+			}
+		}
 		for _, a := range askers {
 			claim := panelClaim{entry.Operation, a.Caller}
 			most[claim]++

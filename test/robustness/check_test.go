@@ -141,6 +141,30 @@ func TestARequestThatWasCutOffMayHaveDoneIt(t *testing.T) {
 	assert.Empty(t, v.Missing)
 }
 
+func TestATimedOutRequestWithoutEvidenceIsPerhaps(t *testing.T) {
+	r := settled(t, byJane)
+	r.Answers[0].Code, r.Answers[0].ID, r.Answers[0].Password = 504, "", ""
+	change := &r.Accounts[0].Changes[0]
+	change.Effect, change.Signature = attribution.EffectUnknown, attribution.Signed
+	assert.Empty(t, Check(*r).Missing)
+	change.Effect = attribution.EffectFailed
+	assert.Contains(t, strings.Join(Check(*r).Missing, "\n"), "the archive does not know")
+}
+
+func TestOnlyTheLongQueryMayPassACommitToARival(t *testing.T) {
+	r := settled(t, byJane)
+	rival := r.Answers[0]
+	rival.Caller, rival.Code, rival.ID, rival.Password = byRoot, 503, "", ""
+	r.Answers = append(r.Answers, rival)
+	a := &r.Accounts[0]
+	a.Panel[0] = strings.Replace(a.Panel[0], "jane", "root", 1)
+	assert.Contains(t, strings.Join(Check(*r).Missing, "\n"), "who made at most 0")
+	r.Faults = []Suffered{{Fault: Fault{Kind: kill, Of: "kube-apiserver-0"}, Began: rival.Ended, Ended: rival.Ended}}
+	assert.Empty(t, Check(*r).Missing)
+	a.Changes[0].Event.User.Username = "root"
+	assert.Contains(t, strings.Join(Check(*r).Wrong, "\n"), `the archive has it by "root"`)
+}
+
 func TestWhatAKillKeptOutOfTheLogHasAWarning(t *testing.T) {
 	r := settled(t, byJane, byRoot)
 	view := &r.Accounts[0].View.Status
