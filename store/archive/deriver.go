@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
-	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -68,7 +67,11 @@ func (d *deriver) step(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	d.plan(horizon, d.stored)
+	awaitsProbe, err := d.awaitingProbes(ctx, horizon)
+	if err != nil {
+		return false, err
+	}
+	d.plan(horizon, func(p period) bool { return p.after > d.stored || awaitsProbe(p) })
 	for _, queue := range []*periods{&d.recent, &d.old} {
 		p, due := queue.pop(horizon)
 		if !due {
@@ -237,24 +240,6 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	chunk.after, chunk.writes, chunk.failures = d.chain.sequence, chunk.writes+1, 0
 	d.waiting = append(d.waiting, chunk)
 	return nil
-}
-
-// uncovered returns the times around a chunk in which the absence of an event proves nothing, other than recorded gaps.
-// A restore of VictoriaLogs records none.
-func (d *deriver) uncovered(ctx context.Context, chunk timeRange) (gaps []gap.Gap, err error) {
-	heads, _, err := NewestSeals(ctx, d.options.Stream)
-	if err != nil && !errors.Is(err, stream.ErrNotFound) {
-		return nil, err
-	}
-	known := coverage.Archive{Now: time.Now(), Retention: d.bounds(ctx).past}
-	around := Query{Start: chunk.from, End: chunk.to}.widened()
-	if err := d.options.Archive.surveySeals(ctx, around, heads, &known); err != nil {
-		return nil, err
-	}
-	for _, span := range known.Removed {
-		gaps = append(gaps, gap.Gap{From: span.From, Until: span.Until, FoundAt: known.Now})
-	}
-	return gaps, nil
 }
 
 // announce says in the stream which changes have their rows. The projector copies that to where verify reads it.

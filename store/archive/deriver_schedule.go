@@ -63,12 +63,12 @@ type schedule struct {
 }
 
 // plan refills the empty queues with the periods that are due. Until then they wait, and merge with newer ones.
-func (s *schedule) plan(horizon time.Time, stored uint64) {
+func (s *schedule) plan(horizon time.Time, isEarly func(period) bool) {
 	var recent, old, later periods
 	boundary, now := horizon.Add(-recentWindow), time.Now()
 	for _, p := range s.waiting {
 		switch {
-		case p.after > stored || p.to.After(horizon) || now.Before(p.retryAt):
+		case isEarly(p) || p.to.After(horizon) || now.Before(p.retryAt):
 			later = append(later, p)
 		case p.size == wholeArchive || !p.to.After(boundary):
 			old = append(old, p)

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -120,6 +121,33 @@ func TestRestoreYieldsNoFalseRows(t *testing.T) {
 	assert.Equal(t, []string{mayBeMissing}, restored.said("commit-kept"))
 	assert.Equal(t, []string{"new password, perhaps" + byJane}, restored.said("reception-kept"))
 	assert.Equal(t, []string{mayBeMissing, "new password, perhaps" + byIvan}, restored.said("same-audit-id"))
+}
+
+func TestRowsConcludeFromAbsenceOnlyWhereProbesArrived(t *testing.T) {
+	t.Parallel()
+	v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+	minute := func(n int) time.Time { return changeEpoch.Add(time.Duration(n) * time.Minute) }
+	var lines [][]byte
+	for _, run := range []coverage.Run{{Series: 1, First: 1, Last: 20, From: minute(0), Until: minute(10)}, {Series: 1, First: 41, Last: 60, From: minute(20), Until: minute(30)}} {
+		lines = append(lines, marshal(watermark{Run: run}.row(DefaultCluster, testKey, run.Until)))
+	}
+	require.NoError(t, v.archive().insert(t.Context(), compress(lines)))
+	covered, uncovered := []string{"mint failed" + byJane, byNobody}, []string{mayBeMissing, "new password, perhaps" + byJane}
+	want := map[int][]string{-5: covered, 8: covered, 15: uncovered, 25: covered, 35: uncovered}
+	var events []event.Event
+	for n := range want {
+		failed := auditlog.At(mintOf(fmt.Sprint("minute", n), 503), minute(n))
+		unasked := committed(failed)
+		unasked.AuditID = "other"
+		events = append(events, failed, unasked)
+	}
+	require.NoError(t, s.Publish(t.Context(), events))
+	startArchiver(t, deriving(v.archive(), s))
+	span := derived(t, v, s)
+	for n, rows := range want {
+		assert.Equal(t, rows, v.said(fmt.Sprint("minute", n)), "minute %d", n)
+	}
+	assert.Empty(t, findings(verifyRows(t, v.archive(), span)))
 }
 
 func TestRowsOf040(t *testing.T) {
