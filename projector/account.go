@@ -49,7 +49,14 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 		}
 	}
 	l.metrics.folds.Inc()
-	if patched, err := l.store(ctx, secret, Fold(a, l.withoutContested(a, events, fresh), l.own), annotation.EncodeWrites(a.directWrites(events, l.own))); !patched {
+	folded, writes := Fold(a, l.withoutContested(a, events, fresh), l.own), a.directWrites(events, l.own)
+	if a.atStart {
+		if a.lacksEvidenceOfAWriter(events) {
+			return nil
+		}
+		writes = withListedWrites(writes, secret)
+	}
+	if patched, err := l.store(ctx, secret, folded, annotation.EncodeWrites(writes)); !patched {
 		return err
 	}
 	l.metrics.patches.Inc()

@@ -9,7 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -47,5 +49,16 @@ func TestCopyOfConfirmedWrites(t *testing.T) {
 		}
 		overwrite(t, loop, a)
 		assert.Equal(t, []string{"eve"}, a.history().Writers)
+
+		require.NoError(t, newLoop(b).recomputeHistories(t.Context(), map[target]bool{}))
+		assert.Equal(t, []string{"eve"}, a.history().Writers, "after a restart")
+		listed := annotation.ParseWrites(a.secret().Annotations[annotation.DirectWrites])
+		require.Len(t, listed, 1, "after a restart")
+		assert.Equal(t, "eve", listed[0].By)
+
+		a.update(a.admin, func(s *corev1.Secret) { s.Annotations[history.Annotation] = "" })
+		require.NoError(t, newLoop(b).recomputeHistories(t.Context(), map[target]bool{}))
+		assert.Equal(t, []string{"jane"}, a.names()[:1], "a restart recomputes a history that names no writer")
+		assert.Equal(t, listed, annotation.ParseWrites(a.secret().Annotations[annotation.DirectWrites]))
 	})
 }

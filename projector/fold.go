@@ -45,6 +45,8 @@ type Account struct {
 	Before history.History
 	// Gaps are where parts of the audit log are missing.
 	Gaps []gap.Gap
+
+	atStart bool // no event or request for a repair has caused this fold
 }
 
 // Fold joins the account's ledger with events, those kept as evidence and new ones together, in any order and any

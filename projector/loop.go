@@ -266,6 +266,11 @@ func (l *Loop) Refold(ctx context.Context, namespace, credential string) error {
 
 // project brings the account's history up to what is known with the messages.
 func (l *Loop) project(ctx context.Context, t target, messages []*stream.Message) error {
+	return l.withAccount(ctx, t, func(a Account, secret *corev1.Secret) error { return l.foldWithParked(ctx, a, secret, messages) })
+}
+
+// withAccount reads an account and calls fold, again if the Secret has changed meanwhile.
+func (l *Loop) withAccount(ctx context.Context, t target, fold func(Account, *corev1.Secret) error) error {
 	var err error
 	for range maxAttempts {
 		var secret *corev1.Secret
@@ -289,7 +294,7 @@ func (l *Loop) project(ctx context.Context, t target, messages []*stream.Message
 		if broken != nil { // whoever reads the account sees it, and there is nothing to fold
 			return nil
 		}
-		if err = l.foldWithParked(ctx, t.of(secret, book), secret, messages); !errors.Is(err, errChanged) && !errors.Is(err, errRefused) {
+		if err = fold(t.of(secret, book), secret); !errors.Is(err, errChanged) && !errors.Is(err, errRefused) {
 			return err
 		}
 		l.metrics.conflicts.Inc()

@@ -3,8 +3,15 @@ package projector
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/history"
 )
 
 const firstUpgradeRetry, lastUpgradeRetry = 2 * time.Second, 10 * time.Minute
@@ -51,7 +58,10 @@ func (l *Loop) recomputeHistories(ctx context.Context, done map[target]bool) err
 	}
 	var failure error
 	for t := range pending {
-		err := l.project(ctx, t, nil)
+		err := l.withAccount(ctx, t, func(a Account, secret *corev1.Secret) error {
+			a.atStart = true
+			return l.foldWithParked(ctx, a, secret, nil)
+		})
 		// A deleted account loses its grant along with its Secret.
 		if done[t] = err == nil || unreadable(err); !done[t] {
 			failure = fmt.Errorf("%s/%s: %w", t.namespace, t.credential, err)
@@ -62,4 +72,25 @@ func (l *Loop) recomputeHistories(ctx context.Context, done map[target]bool) err
 	}
 	l.log.Info("histories are up to date with this release", "accounts", len(done))
 	return nil
+}
+
+// lacksEvidenceOfAWriter reports whether the history names a writer of the current password whose event was not kept, as
+// happens while the evidence bucket is full. A restart must not remove that name.
+func (a Account) lacksEvidenceOfAWriter(events []event.Event) bool {
+	unkept := func(writer string) bool {
+		return !slices.ContainsFunc(events, func(e event.Event) bool { return e.IsWrite() && e.EffectiveUser() == writer })
+	}
+	return !a.StoredMatches && slices.ContainsFunc(a.Before.Writers, unkept)
+}
+
+// withListedWrites adds the direct writes that a Secret lists already. The evidence lacks them if the bucket was full, or
+// if a release before 0.4.0 has removed them.
+func withListedWrites(writes []annotation.Write, secret *corev1.Secret) []annotation.Write {
+	for _, listed := range annotation.ParseWrites(secret.Annotations[annotation.DirectWrites]) {
+		if !slices.ContainsFunc(writes, func(w annotation.Write) bool { return w.At.Equal(listed.At) && w.By == listed.By }) {
+			writes = append(writes, listed)
+		}
+	}
+	slices.SortStableFunc(writes, func(a, b annotation.Write) int { return b.At.Compare(a.At) })
+	return writes[:min(len(writes), history.MaxEntries)]
 }
