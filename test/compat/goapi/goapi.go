@@ -97,7 +97,9 @@ func (a *API) addObject(object types.Object) {
 
 // addConstant checks the value too: a map literal with a repeated key does not compile.
 func (a *API) addConstant(name string, c *types.Const) {
-	if basic, ok := c.Type().(*types.Basic); !ok || basic.Info()&types.IsUntyped == 0 {
+	if defaultType := types.Default(c.Type()); defaultType != c.Type() { // untyped, so it fits any defined type
+		a.declare("func _() { type defined %s; var _ defined = %s }", defaultType, name)
+	} else {
 		a.addValue(name, "", name, c.Type())
 	}
 	value := c.Val().ExactString()

@@ -84,6 +84,7 @@ func Open(string) error { return nil }
 		{"a type behind an alias", aliasTo("whole"), true},
 		{"a method lost behind an alias", aliasTo("partial"), false},
 		{"a constant's value", []string{"10", "11"}, false},
+		{"an untyped constant that gets a type", []string{"Limit = 10", "Limit int = 10"}, false},
 		{"an underlying type", []string{"Kind string", "Kind int"}, false},
 		{"a promoted field", []string{"Promoted", "Other"}, false},
 		{"a field's type", []string{"Name string", "Name Kind"}, false},
