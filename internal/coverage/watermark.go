@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // A Run is a range of probes of one series that have all arrived. It covers the time from the start of its first whole
@@ -48,7 +49,7 @@ func JoinRuns(runs []Run) (joined []Run) {
 type Watermarks struct {
 	// RequiredFrom is the time from which only probes prove coverage. If it is zero, coverage is unproven.
 	RequiredFrom time.Time
-	// ReadFrom is the time before which the runs were not read, so that nothing is known.
+	// ReadFrom is the time before which runs may not have been read, so that holes which end earlier mean nothing.
 	ReadFrom time.Time
 
 	runs []Run // that cover some time, by start
@@ -87,7 +88,7 @@ func (w Watermarks) Holes() (holes []Span) {
 		if r.Series == reached.Series { // probes were lost, even if a rollback has reset RequiredFrom since
 			from, required = reached.Until, true
 		}
-		if from = later(from, w.ReadFrom); required && from.Before(r.From) {
+		if required && from.Before(r.From) && r.From.After(w.ReadFrom) {
 			holes = append(holes, Span{
 				Cause: NoProbe, From: from, Until: r.From, Detail: "no probe got through the audit log to the archive", Remedy: "Run mintlog verify.",
 			})
@@ -136,16 +137,19 @@ func (a Archive) Unprobed() (overdue []Span, watermark time.Time) {
 	start := a.Start().Until
 	for _, hole := range a.Watermarks.Holes() {
 		expired := !hole.Until.IsZero() && !hole.Until.After(start)
-		switch {
-		case expired || isSettled(hole, a.Gaps):
-		case a.Now.Sub(hole.From) < a.Patience:
+		if isYoung := a.Now.Sub(hole.From) < a.Patience; isYoung && !expired {
 			return overdue, slices.MinFunc([]time.Time{hole.From, a.Now}, time.Time.Compare)
-		default:
-			hole.From = later(hole.From, start)
+		}
+		if hole.From = later(hole.From, start); !expired && !isSettled(hole, a.Gaps) {
 			overdue = append(overdue, hole)
 		}
 	}
 	return overdue, time.Time{}
+}
+
+// InTransit reports whether the events of a ledger entry of that time can lie after the watermark at which an answer ends.
+func InTransit(at, watermark time.Time) bool {
+	return !watermark.IsZero() && at.After(watermark.Add(-ledger.ClockSkew))
 }
 
 func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

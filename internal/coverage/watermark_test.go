@@ -60,27 +60,31 @@ func TestUnprobed(t *testing.T) {
 	for name, c := range map[string]struct {
 		runs      []Run
 		required  time.Time
+		readFrom  time.Time
 		gaps      []gap.Gap
 		overdue   []Span
 		watermark time.Time
 	}{
-		"healthy":                    {runs: []Run{run(1, 1, 60, 1)}, required: ago(60), watermark: ago(1)},
-		"silent":                     {runs: []Run{run(1, 1, 60, 3)}, required: ago(60), overdue: []Span{{From: ago(3)}}},
-		"upgraded, and never passed": {},
-		"new, and never passed":      {required: ago(60), overdue: []Span{{From: ago(60)}}},
-		"archiving enabled later":    {runs: []Run{run(1, 9, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(60), Until: ago(30)}}, watermark: ago(1)},
-		"lost":                       {runs: broken, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
-		"lost before a rollback":     {runs: append(broken[:2:2], run(2, 1, 0.5, 0.1)), required: ago(0.5), overdue: []Span{hole}, watermark: ago(0.1)},
-		"a long pause":               {runs: []Run{run(1, 1, 60, 40), run(2, 7, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
-		"overtaken":                  {runs: []Run{run(1, 1, 60, 1.5), run(1, 8, 0.5, 0.5)}, required: ago(60), watermark: ago(1.5)},
-		"a fast clock":               {runs: []Run{run(1, 1, 60, -5)}, required: ago(60), watermark: now},
-		"accepted":                   {runs: broken, required: ago(60), gaps: []gap.Gap{accepted}, watermark: ago(1)},
-		"replayed":                   {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(39.5), Until: ago(30.5), ClosedAt: now}}, watermark: ago(1)},
-		"replayed in part":           {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(35), Until: ago(30), ClosedAt: now}}, overdue: []Span{hole}, watermark: ago(1)},
-		"expired":                    {runs: []Run{run(1, 9, 10*24*60, 1)}, required: ago(20 * 24 * 60), watermark: ago(1)},
+		"healthy":                             {runs: []Run{run(1, 1, 60, 1)}, required: ago(60), watermark: ago(1)},
+		"silent":                              {runs: []Run{run(1, 1, 60, 3)}, required: ago(60), overdue: []Span{{From: ago(3)}}},
+		"upgraded, and never passed":          {},
+		"new, and never passed":               {required: ago(60), overdue: []Span{{From: ago(60)}}},
+		"archiving enabled later":             {runs: []Run{run(1, 9, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(60), Until: ago(30)}}, watermark: ago(1)},
+		"lost":                                {runs: broken, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"lost before a rollback":              {runs: append(broken[:2:2], run(2, 1, 0.5, 0.1)), required: ago(0.5), overdue: []Span{hole}, watermark: ago(0.1)},
+		"a long pause":                        {runs: []Run{run(1, 1, 60, 40), run(2, 7, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"overtaken":                           {runs: []Run{run(1, 1, 60, 1.5), run(1, 8, 0.5, 0.5)}, required: ago(60), watermark: ago(1.5)},
+		"a fast clock":                        {runs: []Run{run(1, 1, 60, -5)}, required: ago(60), watermark: now},
+		"accepted":                            {runs: broken, required: ago(60), gaps: []gap.Gap{accepted}, watermark: ago(1)},
+		"replayed":                            {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(39.5), Until: ago(30.5), ClosedAt: now}}, watermark: ago(1)},
+		"replayed in part":                    {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(35), Until: ago(30), ClosedAt: now}}, overdue: []Span{hole}, watermark: ago(1)},
+		"asked about its last seconds":        {runs: []Run{run(1, 1, 60, 40), run(1, 90, 0.5, 0.2)}, required: ago(60), readFrom: ago(1), overdue: []Span{{From: ago(40), Until: ago(0.5)}}, watermark: ago(0.2)},
+		"earlier runs were not read":          {runs: broken[1:], required: ago(60), readFrom: ago(20), watermark: ago(1)},
+		"accepted, and its start has expired": {runs: broken[1:], required: march(2, 0), gaps: []gap.Gap{{Source: probeSource, From: march(12, 0), Until: ago(30), AcceptedAt: now}}, watermark: ago(1)},
+		"expired":                             {runs: []Run{run(1, 9, 10*24*60, 1)}, required: ago(20 * 24 * 60), watermark: ago(1)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), Gaps: c.gaps, Patience: 2 * time.Minute, Watermarks: NewWatermarks(c.runs, time.Time{})}
+			a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), Gaps: c.gaps, Patience: 2 * time.Minute, Watermarks: NewWatermarks(c.runs, c.readFrom)}
 			a.Watermarks.RequiredFrom = c.required
 			overdue, watermark := a.Unprobed()
 			for i, span := range overdue {

@@ -92,6 +92,7 @@ func TestWatermark(t *testing.T) {
 		require.NoError(t, err, out)
 		assert.Contains(t, out, "The answer ends at ")
 		assert.NotContains(t, out, "2200")
+		eventually(t, "who --strict --since 2200-01-01", "the period has not begun", false)
 	})
 
 	t.Run("a tenant gets one line about permissions", func(t *testing.T) {

@@ -32,7 +32,8 @@ type Search struct {
 	output           string
 	exitCode, strict bool
 	ownUsers         []string
-	incomplete       error // a log file is damaged
+	incomplete       error     // a log file is damaged
+	watermark        time.Time // where the answer of an archive ends
 }
 
 const (

@@ -46,7 +46,7 @@ func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
 	if covered.Summary != "" {
 		s.Notes = append(s.Notes, covered.Summary)
 	}
-	s.incomplete = covered.Incomplete
+	s.incomplete, s.watermark = covered.Incomplete, covered.End
 	return s.followTokens(func(text string) error {
 		query.Sender = text
 		covered, err := source.Requests(ctx, query, s.Collector)
@@ -137,7 +137,7 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 	}
 	for _, a := range accounts {
 		s.noteNames(a)
-		if h := a.Entries; len(h) > 0 && h[0].Operation == ledger.Mint && h[0].Pending {
+		if h := a.Entries; len(h) > 0 && h[0].Operation == ledger.Mint && h[0].Pending && !coverage.InTransit(h[0].At, s.watermark) {
 			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
 	}

@@ -72,6 +72,9 @@ func (s *Search) coverageOf(from, until time.Time) coverage.Coverage {
 	for _, span := range s.unchecked {
 		c.Exclude(span)
 	}
+	if from.After(s.Now) {
+		c.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "the period has not begun", Remedy: "Check --since."})
+	}
 	if len(s.refused) > 0 {
 		c.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "completeness was not checked, because you lack the permission to " + strings.Join(s.refused, ", and to ")})
 	}

@@ -196,7 +196,7 @@ func (c *Checker) find(a *account, entry *audit.Entry) {
 		return
 	}
 	c.insert(c.rowOf(a.Account, entry))
-	if inTransit := !c.Watermark.IsZero() && entry.At.After(c.Watermark.Add(-ledger.ClockSkew)); inTransit {
+	if coverage.InTransit(entry.At, c.Watermark) {
 		return
 	}
 	span := entry.Span(a.Namespace+"/"+a.Name, c.Now, c.Deadline)
