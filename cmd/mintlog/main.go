@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -30,7 +31,7 @@ func main() {
 	context.AfterFunc(ctx, stop)
 	err := installRoots(os.Getenv("MINTLOG_CA_DIR"))
 	if err == nil {
-		err = command().ExecuteContext(ctx)
+		err = pointToPlugin(command().ExecuteContext(ctx), os.Args[1:])
 	}
 	stop()
 	if err != nil {
@@ -61,6 +62,15 @@ kubectl credentials --help.`,
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root
+}
+
+// pointToPlugin replaces the error for a command that belongs to kubectl credentials. None of them exists here, so each fails.
+func pointToPlugin(err error, args []string) error {
+	pluginCommands := []string{"list", "ls", "get", "history", "describe", "revoke", "rotate", "switch", "wait", "ui"}
+	if err == nil || len(args) == 0 || !slices.Contains(pluginCommands, args[0]) {
+		return err
+	}
+	return fmt.Errorf("unknown command %q. It belongs to the plugin:\n  kubectl credentials %[1]s", args[0])
 }
 
 func versionCommand() *cobra.Command {

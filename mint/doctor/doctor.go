@@ -49,6 +49,8 @@ type Finding struct {
 	Verdict Verdict `json:"verdict"`
 	Seen    string  `json:"seen"`
 	Mend    string  `json:"mend,omitempty"` // what to do; empty where nothing is to be done
+	// Skipped marks a check that does not apply as doctor was run. Its Verdict is OK, because it must not affect the overall one.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
 // A Result is what one check found. Its verdict is the worst of its findings.
@@ -57,6 +59,7 @@ type Result struct {
 	Verdict  Verdict   `json:"verdict"`
 	Findings []Finding `json:"findings"`
 	Seconds  float64   `json:"seconds"`
+	Skipped  bool      `json:"skipped,omitempty"` // every finding is skipped
 }
 
 // Options say what is looked at.
@@ -189,8 +192,9 @@ func (c check) from(ctx context.Context, read *cluster) []Finding {
 }
 
 func judged(check string, findings []Finding) Result {
-	result := Result{Check: check, Verdict: OK, Findings: findings}
+	result := Result{Check: check, Verdict: OK, Findings: findings, Skipped: len(findings) > 0}
 	for _, f := range findings {
+		result.Skipped = result.Skipped && f.Skipped
 		result.Verdict = result.Verdict.Worse(f.Verdict)
 	}
 	return result
@@ -198,6 +202,18 @@ func judged(check string, findings []Finding) Result {
 
 func good(format string, a ...any) Finding {
 	return Finding{Verdict: OK, Seen: fmt.Sprintf(format, a...)}
+}
+
+func skipped(reason string) Finding {
+	return Finding{Verdict: OK, Seen: "not checked: " + reason, Skipped: true}
+}
+
+// counted puts a number before the phrase that agrees with it.
+func counted(n int, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprintf("%d %s", n, plural)
 }
 
 // warn and fail say what was seen and what to mend; the format is what was seen.

@@ -150,7 +150,7 @@ func TestADefinitionThatIsNotServedIsNamedWithTheReason(t *testing.T) {
 		expect(t, doctor.lookAtDefinitions(t.Context(), &cluster{definitions: definitions, kinds: kinds}), verdict, words)
 	}
 	seen := map[string]string{"Postgres": "2026-01-01T00:00:00Z"}
-	f(OK, seen, "1 kinds are served: Postgres", served, plain)
+	f(OK, seen, "1 kind is served: Postgres", served, plain)
 	f(Fail, nil, "has not seen the kinds Postgres", served)
 	f(Fail, seen, "the kind Redis is not served, by the definition redis: unknown format", served, &informers.Definition{Name: "redis", Kind: "Redis", HasBlock: true, Err: errors.New("unknown format")})
 	f(Fail, seen, "it has several definitions: other, postgres", served, &informers.Definition{Name: "other", Kind: "Postgres"})
@@ -227,7 +227,7 @@ func TestTheProjectorMustReachEachAccountSecret(t *testing.T) {
 	f(Warn, func(c *cluster) { c.secrets = append(c.secrets, account("acme", "postgres-gone", "app")) }, "acme/postgres-gone.app.account")
 
 	f(OK, func(c *cluster) { c.enrolled, c.roles, c.bindings = nil, nil, nil }, "can access 0")
-	f(OK, func(c *cluster) { c.secrets = c.secrets[:1] }, "1 accounts predate mintlog and keep their existing password until their first mint or a migration: acme/postgres-a.two")
+	f(OK, func(c *cluster) { c.secrets = c.secrets[:1] }, "1 account predates mintlog and keeps the existing password until the first mint or a migration: acme/postgres-a.two")
 	f(OK, func(c *cluster) {
 		young := account("acme", "postgres-a", "new")
 		young.created = now
@@ -342,7 +342,7 @@ func TestAStreamIsJudgedByWhatWaitsAndHowFullItIs(t *testing.T) {
 	f(Warn, func(s *streamFacts) { intents(s); pending(s) }, "7 events wait for the projector")
 	f(Warn, func(s *streamFacts) {
 		s.gaps = []gap.Gap{{Source: "file:audit.log", Reason: "rotated file is gone", FoundAt: now}, {Source: "x", FoundAt: now, ClosedAt: now}}
-	}, "1 gaps are open", "file:audit.log from the beginning to 2026-07-01T12:00:00Z", "mintlog replay")
+	}, "1 gap is open", "file:audit.log from the beginning to 2026-07-01T12:00:00Z", "mintlog replay")
 }
 
 func TestTheArchiveMustKeepEventsForAsLongAsTheMintServerCountsOnThem(t *testing.T) {
@@ -360,9 +360,9 @@ func TestANewestOperationWithoutANameIsTold(t *testing.T) {
 		change(&s)
 		expect(t, doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{s}}), verdict, words...)
 	}
-	f(OK, func(s *secret) { s.named = true }, "each of 1 accounts")
-	f(Warn, func(*secret) {}, "1 accounts whose newest operation is unattributed: acme/postgres-a.one", "kubectl credentials history")
-	f(OK, func(s *secret) { s.newest.At = now.Add(-time.Minute) }, "each of 0 accounts")
+	f(OK, func(s *secret) { s.named = true }, "1 account has its newest")
+	f(Warn, func(*secret) {}, "1 account whose newest operation is unattributed: acme/postgres-a.one", "kubectl credentials history")
+	f(OK, func(s *secret) { s.newest.At = now.Add(-time.Minute) }, "not checked: no account")
 	f(OK, func(s *secret) { s.newest.Operation = ledger.Create })
 	f(OK, func(s *secret) { s.labelled = false })
 }

@@ -219,7 +219,7 @@ func (d *Doctor) await(ctx context.Context, f *eventFacts) {
 func judgeEvents(f eventFacts) []Finding {
 	switch {
 	case namedaccess.IsNotGranted(f.answer.message) || strings.Contains(f.answer.message, "is not enrolled"):
-		return []Finding{warn("see the enrolments and grants checks, or choose another account with --credential", "not checked: %s", f.answer.message)}
+		return []Finding{warn("see the enrollments and grants checks, or choose another account with --credential", "not checked: %s", f.answer.message)}
 	case f.answer.code == http.StatusForbidden || f.answer.code == http.StatusUnauthorized:
 		return []Finding{warn("run doctor as a user who can create credentials/mint in the namespace "+f.credential.Namespace, "not checked: missing permission to create credentials/mint for %s", f.credential)}
 	case f.answer.code != http.StatusCreated:

@@ -82,9 +82,10 @@ func (d *Doctor) lookAtGrants(_ context.Context, c *cluster) []Finding {
 		findings = append(findings, warn("delete them unless their application will be restored (requires the break-glass group)", "account Secrets without an application: %s", some(orphans)))
 	}
 	if len(waiting) > 0 {
-		findings = append(findings, good("%d accounts predate mintlog and keep their existing password until their first mint or a migration: %s", len(waiting), some(waiting)))
+		findings = append(findings, good("%s the existing password until the first mint or a migration: %s",
+			counted(len(waiting), "account predates mintlog and keeps", "accounts predate mintlog and keep"), some(waiting)))
 	}
-	return append(findings, good("the projector can access %d account Secrets", len(granted)-len(waiting)))
+	return append(findings, good("the projector can access %s", counted(len(granted)-len(waiting), "account Secret", "account Secrets")))
 }
 
 // judgeNamed reports what is left of a whole enrollment in namespaces that are enrolled by name.

@@ -17,7 +17,7 @@ const kindsRecord = "mintlog-kinds"
 // lookAtPods wants all to be ready, and of one version.
 func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 	if len(c.pods) == 0 {
-		return []Finding{good("mintlog has no pods in the namespace %s: its components run elsewhere", d.Identities.Namespace)}
+		return []Finding{skipped("mintlog has no pods in the namespace " + d.Identities.Namespace + ": its components run elsewhere")}
 	}
 	var findings []Finding
 	versions := map[string]bool{}
@@ -34,7 +34,7 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 		findings = append(findings, warn("apply the chart again, or check what blocks the rollout", "pods of several versions run: %s", some(slices.Collect(maps.Keys(versions)))))
 	}
 	if len(findings) == 0 {
-		findings = append(findings, good("%d pods are ready", len(c.pods)))
+		findings = append(findings, good("%s ready", counted(len(c.pods), "pod is", "pods are")))
 	}
 	return findings
 }
@@ -76,7 +76,7 @@ func (d *Doctor) lookAtDefinitions(_ context.Context, c *cluster) []Finding {
 	if len(kinds) == 0 {
 		return append(findings, warn("enable one of the chart's definitions, or add spec.credentials to an ApplicationDefinition (docs/guides/add-a-kind.md)", "no kind is served"))
 	}
-	return append(findings, good("%d kinds are served: %s", len(kinds), some(kinds)))
+	return append(findings, good("%s served: %s", counted(len(kinds), "kind is", "kinds are"), some(kinds)))
 }
 
 // lookAtEnrolments wants mintlog to be let in where there is something for it, as a whole, and nobody else.
@@ -134,7 +134,7 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 	if len(whole) == 0 {
 		return append(findings, warn("mintlog enroll NAMESPACE --accounts ACCOUNTS --add, or without these flags to grant every Secret", "no namespace is enrolled"))
 	}
-	return append(findings, good("%d namespaces are enrolled", len(whole)))
+	return append(findings, good("%s enrolled", counted(len(whole), "namespace is", "namespaces are")))
 }
 
 // judgeCozystackUpgrade warns before Cozystack creates CredentialTemplates: by then its upgrade has already stopped.

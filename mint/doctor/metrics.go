@@ -99,7 +99,7 @@ func (d *Doctor) scrapeIngest(ctx context.Context, c *cluster) ([]scrape, []Find
 		scrapes = d.scrapeIngestPods(ctx, c.pods)
 	}
 	if len(scrapes) == 0 {
-		return nil, []Finding{good("not checked: ingest runs in no pod of the chart, and --metrics was not given")}
+		return nil, []Finding{skipped("ingest runs in no pod of the chart, and --metrics was not given")}
 	}
 	return scrapes, nil
 }

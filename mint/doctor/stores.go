@@ -38,7 +38,7 @@ type streamFacts struct {
 
 func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
 	if d.Stream == nil {
-		return []Finding{good("not checked: --nats was not given (the stream of mintlog all is embedded and has no listener)")}
+		return []Finding{skipped("--nats was not given (the stream of mintlog all is embedded and has no listener)")}
 	}
 	var f streamFacts
 	var err error
@@ -144,7 +144,7 @@ func judgeGaps(list []gap.Gap) []Finding {
 	if len(open) == 0 {
 		return nil
 	}
-	return []Finding{warn("mintlog replay over that time, if another pipeline archives the audit log too; mintlog gaps lists them, and mintlog gaps accept accepts a loss", "%d gaps are open in audit logs: %s", len(open), some(open))}
+	return []Finding{warn("mintlog replay over that time, if another pipeline archives the audit log too; mintlog gaps lists them, and mintlog gaps accept accepts a loss", "%s open in audit logs: %s", counted(len(open), "gap is", "gaps are"), some(open))}
 }
 
 // settled is the age from which an operation's event should be in the archive, and its name in the history.
@@ -199,15 +199,18 @@ func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 		}
 		unnamed = append(unnamed, s.Namespace+"/"+s.credential())
 	}
+	if len(unnamed) == 0 && named == 0 {
+		return []Finding{skipped("no account has an operation to attribute")}
+	}
 	if len(unnamed) == 0 {
-		return []Finding{good("the newest operation of each of %d accounts is attributed", named)}
+		return []Finding{good("%s", counted(named, "account has its newest operation attributed", "accounts have their newest operation attributed"))}
 	}
 	if newest != nil && d.archived(ctx, newest) {
 		return []Finding{fail("check the projector's pod, its log and mintlog_projector_failures_total",
 			"the newest operation, on %s/%s, is unattributed although the archive has its audit event: the projector does not write histories", newest.Namespace, newest.credential())}
 	}
 	return []Finding{warn("run kubectl credentials history for each; if the events, stream and grants checks pass, follow docs/alerts.md, MintlogUnattributedOperation",
-		"%d accounts whose newest operation is unattributed: %s", len(unnamed), some(unnamed))}
+		"%s whose newest operation is unattributed: %s", counted(len(unnamed), "account", "accounts"), some(unnamed))}
 }
 
 // archived reports whether the archive has the event of an account's newest operation.

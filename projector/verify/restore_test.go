@@ -132,7 +132,7 @@ func TestAcceptedLosses(t *testing.T) {
 	assert.ErrorContains(t, err, "cannot update")
 	i.awaitMetrics("mintlog_gaps_open 1", "mintlog_gaps_unaccepted 1")
 	assert.Error(t, strict())
-	assert.Contains(t, doctor(), "1 gaps are open")
+	assert.Contains(t, doctor(), "1 gap is open")
 
 	out, err := i.mintlog("gaps", "accept", ids[0], "--reason=the node is \x1b[2Jgone")
 	require.NoError(t, err, out)

@@ -47,7 +47,8 @@ func doctorCommand() *cobra.Command {
 		Use:   "doctor",
 		Short: "Check a running installation and suggest fixes",
 		Long: `doctor checks a running installation with your own permissions. Each check reports
-OK, WARN or FAIL and suggests a fix. It changes nothing, but its dry-run mint
+OK, WARN or FAIL and suggests a fix, or SKIPPED if it does not apply (in JSON,
+"skipped": true with the verdict OK). doctor changes nothing, but its dry-run mint
 appears in the audit log. Of Secrets it reads only metadata, except for the mint
 server's TLS Secret.
 
@@ -94,7 +95,7 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 		return err
 	}
 	results := d.Run(ctx, func(r doctor.Result, finished, of int) {
-		fmt.Fprintf(c.ErrOrStderr(), "[%d/%d] %s: %s after %.1fs\n", finished, of, r.Check, r.Verdict, r.Seconds)
+		fmt.Fprintf(c.ErrOrStderr(), "[%d/%d] %s: %s after %.1fs\n", finished, of, checkLabel(r), verdictLabel(r.Verdict, r.Skipped), r.Seconds)
 	})
 	verdict := doctor.OK
 	for _, r := range results {
@@ -156,23 +157,35 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session) (o doctor.
 	return o, err
 }
 
+// checkLabel corrects a spelling that JSON output must keep.
+func checkLabel(r doctor.Result) string {
+	return strings.Replace(r.Check, "enrolments", "enrollments", 1)
+}
+
+func verdictLabel(verdict doctor.Verdict, skipped bool) string {
+	if skipped {
+		return "SKIPPED"
+	}
+	return string(verdict)
+}
+
 func printResults(out io.Writer, width int, results []doctor.Result) error {
 	room := 0
 	if width > 0 {
 		for _, r := range results {
-			room = max(room, len(r.Check))
+			room = max(room, len(checkLabel(r)))
 		}
 		room = max(width-room-len("   VERDICT   "), 20)
 	}
 	rows := [][]string{{"CHECK", "VERDICT", "SEEN"}}
 	for _, r := range results {
-		name := r.Check
+		name := checkLabel(r)
 		for _, f := range r.Findings {
 			lines := printable.Fold(printable.Escape(f.Seen), "", room)
 			if f.Mend != "" && f.Verdict != doctor.OK {
 				lines = append(lines, printable.Fold("fix: "+printable.Escape(f.Mend), "  ", room)...)
 			}
-			verdict := string(f.Verdict)
+			verdict := verdictLabel(f.Verdict, f.Skipped)
 			for _, line := range lines {
 				rows = append(rows, []string{name, verdict, line})
 				name, verdict = "", ""

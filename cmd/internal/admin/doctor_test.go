@@ -77,3 +77,23 @@ func TestOnATerminalResultsAreFoldedToItsWidth(t *testing.T) {
 	assert.Contains(t, out.String(), "\n                          fix: seven")
 	assert.Contains(t, out.String(), "OK        "+strings.Repeat("x", 100)+"\n", "a word is whole")
 }
+
+func TestDoctorSkippedCheck(t *testing.T) {
+	run := func(arguments ...string) string {
+		var out bytes.Buffer
+		c := doctorCommand()
+		c.SilenceUsage, c.SilenceErrors = true, true
+		c.SetOut(&out)
+		c.SetErr(&out)
+		c.SetArgs(append(arguments, "--timeout=1s", "--kubeconfig="+commandline.FileWith(t, emptyKubeconfig)))
+		require.ErrorIs(t, c.Execute(), errSick)
+		return out.String()
+	}
+	text := run()
+	assert.Contains(t, text, "] stream: SKIPPED after")
+	assert.Regexp(t, `\nstream +SKIPPED +not checked: --nats`, text)
+	assert.NotRegexp(t, `OK +not checked|enrolments`, text)
+	asJSON := run("-o=json")
+	assert.Regexp(t, `"check": "stream",\s+"verdict": "OK",[^]]+"skipped": true[^]]+],\s+"seconds": [\d.]+,\s+"skipped": true`, asJSON)
+	assert.Contains(t, asJSON, `"check": "enrolments"`)
+}

@@ -66,8 +66,9 @@ func Quantity(n int64, noun string) string {
 }
 
 // ErrorText formats an error for a terminal: servers and logs choose parts of it. Joined errors keep a line each.
+// The tabs that indent cobra's suggestions become spaces.
 func ErrorText(err error) string {
-	lines := strings.Split(err.Error(), "\n")
+	lines := strings.Split(strings.ReplaceAll(strings.TrimRight(err.Error(), "\n"), "\n\t", "\n  "), "\n")
 	for i, line := range lines {
 		lines[i] = printable.Escape(line)
 	}

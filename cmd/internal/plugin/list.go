@@ -16,6 +16,7 @@ import (
 	k8sjson "sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
@@ -56,7 +57,7 @@ standard error.`,
   kubectl credentials list -A --older-than 90d --sort-by age -o csv --exit-code
   kubectl credentials list --by jane
   kubectl credentials list -o json | jq -r '.items[] | select(.status.findings) | .metadata.name'`,
-		Args: noArguments,
+		Args: pointToHistory,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if l.output != "" && !slices.Contains(listFormats, l.output) {
 				return usage("--output must be one of %s, not %q", strings.Join(listFormats, ", "), l.output)
@@ -89,6 +90,16 @@ standard error.`,
 	_ = cmd.RegisterFlagCompletionFunc("sort-by", cobra.FixedCompletions(sortKeys, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(listFormats, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
+}
+
+// pointToHistory answers a user who names a credential, as with kubectl get.
+func pointToHistory(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	f := usage("%s takes no arguments, got %q", cmd.CalledAs(), args[0])
+	f.hint = "To show one credential, run: " + cli.Suggest(nil, "kubectl", "credentials", "history", args[0]) + cli.ClusterArguments(cmd.Flags(), "namespace")
+	return f
 }
 
 func noArguments(_ *cobra.Command, args []string) error {

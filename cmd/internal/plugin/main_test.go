@@ -460,6 +460,7 @@ func TestAWrongCommandLineIsAUsageErrorAndAsksTheServerNothing(t *testing.T) {
 	f("not a valid credential name", "mint", "")
 	f("takes no argument", "version", "x")
 	f("takes no argument", "list", "a")
+	f("kubectl credentials history a --namespace shop", "get", "a", "-n", "shop")
 	f("unknown flag", "mint", "x", "--force")
 	f("must not be negative", "mint", "x", "--if-revision=-1")
 	f("--if-id must not be empty", "mint", "x", "--if-id=")

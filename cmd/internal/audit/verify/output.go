@@ -21,23 +21,31 @@ var verifyConclusions = map[historyverify.Result]string{
 	historyverify.Tampered:     "tampered",
 }
 
+// counted puts a number before the phrase that agrees with it.
+func counted[N int | int64](n N, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprintf("%d %s", n, plural)
+}
+
 // Print writes a report as text.
 func Print(out io.Writer, r *historyverify.Report) error {
 	if r.Log.Rows > 0 {
-		fmt.Fprintf(out, "Checked %s to %s: %d rows match their signatures.\n", cli.UTC(r.Log.First), cli.UTC(r.Log.Last), r.Log.Rows)
+		fmt.Fprintf(out, "Checked %s to %s: %s.\n", cli.UTC(r.Log.First), cli.UTC(r.Log.Last), counted(r.Log.Rows, "row matches its signature", "rows match their signatures"))
 		fmt.Fprintf(out, "Signing began at %s.\n", cli.UTC(r.Log.Since))
 	}
 	if r.Log.Unsigned > 0 {
-		fmt.Fprintf(out, "%d rows have no trusted signature.\n", r.Log.Unsigned)
+		fmt.Fprintf(out, "%s no trusted signature.\n", counted(r.Log.Unsigned, "row has", "rows have"))
 	}
 	if r.Log.ChangeRows > 0 {
-		fmt.Fprintf(out, "%d change rows match their signatures.\n", r.Log.ChangeRows)
+		fmt.Fprintf(out, "%s.\n", counted(r.Log.ChangeRows, "change row matches its signature", "change rows match their signatures"))
 	}
 	if r.Log.UnwrittenChangeRows > 0 {
-		fmt.Fprintf(out, "%d changes have no change row: it is not due yet, or could not be backfilled.\n", r.Log.UnwrittenChangeRows)
+		fmt.Fprintf(out, "%s no change row: it is not due yet, or could not be backfilled.\n", counted(r.Log.UnwrittenChangeRows, "change has", "changes have"))
 	}
 	if r.Accounts > 0 && r.Log.Rows+r.Log.Unsigned > 0 && len(r.Histories)+len(r.Unverified) == 0 {
-		fmt.Fprintf(out, "The histories of all %d accounts match the log.\n", r.Accounts)
+		fmt.Fprintf(out, "%s the log.\n", counted(r.Accounts, "account's history matches", "accounts' histories match"))
 	}
 	if r.Result == historyverify.Intact {
 		fmt.Fprintln(out, "Nothing was removed, altered or inserted.")

@@ -77,10 +77,26 @@ certificate. The table shows local time.`,
 		},
 	}
 	f.bind(c.Flags(), cluster)
+	c.SetFlagErrorFunc(explainUnknownFlag)
 	if cluster == nil {
 		c.Short, c.Long, c.Example = "Show who accessed a Secret, or who changed a password", offlineHelp, offlineExamples
 	}
 	return c
+}
+
+// explainUnknownFlag adds advice for the flags that users of kubectl expect.
+func explainUnknownFlag(_ *cobra.Command, err error) error {
+	var unknown *pflag.NotExistError
+	if !errors.As(err, &unknown) {
+		return err
+	}
+	switch unknown.GetSpecifiedName() {
+	case "user", "username", "u":
+		return fmt.Errorf("%w; to select a user's requests, use --by", err)
+	case "all-namespaces", "A":
+		return fmt.Errorf("%w; who searches all namespaces unless you pass --namespace", err)
+	}
+	return err
 }
 
 const offlineHelp = `who lists the requests in audit logs that wrote, read or may have read a Secret.
@@ -190,8 +206,8 @@ func (s *Search) answerLog(ctx context.Context, q change.Query) error {
 		return err
 	}
 	err = s.Answer(ctx, q)
-	if !s.files.HasAccountEvents() && s.Credential != "" && !strings.Contains(s.Credential, ".") {
-		s.Warn("To ask about a Secret, use secret/%s.", printable.Word(s.Credential))
+	if isCredentialName := strings.Contains(s.Credential, ".") && !strings.Contains(s.Credential, "@"); s.Credential != "" && !isCredentialName {
+		s.Warn("To ask about a Secret, use secret/%[1]s. To ask about a user, use --by %[1]s.", printable.Word(s.Credential))
 	}
 	s.Warn("%s", logs.Summary)
 	return errors.Join(err, logs.Incomplete)
