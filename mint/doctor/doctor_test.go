@@ -190,7 +190,7 @@ func TestEnrolmentsMustMatchWhereApplicationsAre(t *testing.T) {
 		t.Helper()
 		expect(t, doctor.lookAtEnrolments(t.Context(), acme(change)), verdict, words...)
 	}
-	f(OK, func(*cluster) {}, "1 namespaces")
+	f(OK, func(*cluster) {}, "1 namespace is")
 	f(Fail, func(c *cluster) { c.enrolled[0].Namespace = "beta" }, "acme is not enrolled and has 2 account Secrets", "mintlog enroll acme")
 	f(Warn, func(c *cluster) { c.releases = append(c.releases, application("beta", "b")) }, "beta (1)", "mintlog enroll NAMESPACE")
 	f(Warn, func(c *cluster) { c.releases, c.secrets = nil, nil }, "without an application of a served kind: acme", "mintlog unenroll")

@@ -136,10 +136,8 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session) (o doctor.
 	if found, err := f.kubernetes.FindIdentities(ctx, c); err == nil {
 		o.Identities = found
 	}
-	if o.Retention, err = time.ParseDuration(mintlog.Told["--retention"]); err != nil {
-		o.Retention = connect.DefaultRetention
-	}
-	o.Retention = cmp.Or(f.retention, o.Retention)
+	installedRetention, _ := time.ParseDuration(mintlog.Told["--retention"]) // 0 if it is not set
+	o.Retention = cmp.Or(f.retention, installedRetention, connect.DefaultRetention)
 	o.MintAddress, o.ServingSecret, o.Metrics, o.Version = f.mintAddress, f.servingSecret, f.metrics, version.Number()
 	o.Strict = cmp.Or(mintlog.Told["--attribution"], connect.Eventual) != connect.Eventual
 	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set

@@ -35,14 +35,14 @@ func TestADoctorWithoutAClusterEndsWithEveryCheckAndAnError(t *testing.T) {
 	}
 	require.NoError(t, json.Unmarshal(out.Bytes(), &printed))
 	assert.Equal(t, doctor.Fail, printed.Verdict)
-	require.Len(t, printed.Checks, 16)
+	require.Len(t, printed.Checks, 17)
 	for _, check := range printed.Checks {
 		assert.NotEqual(t, doctor.OK, check.Verdict, check.Check)
 		assert.NotEmpty(t, check.Findings, check.Check)
 		for _, f := range check.Findings {
 			assert.NotEmpty(t, f.Mend, "%s: %s", check.Check, f.Seen)
 		}
-		assert.Contains(t, progress.String(), check.Check+": ")
+		assert.Contains(t, progress.String(), checkLabel(check)+": ")
 	}
 }
 
