@@ -7,3 +7,7 @@ type Corroboration struct {
 	Attributed bool // that entry names a user
 	Uncovered  bool // the source may lack the request's commit
 }
+
+// Corroborate decides the effect of an *attribution.Change again, with what a reader has found out. Package attribution
+// sets it: a method would be public API that no other module can call.
+var Corroborate func(change any, found Corroboration)

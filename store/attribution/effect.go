@@ -22,10 +22,11 @@ type evidence struct {
 	match.Corroboration
 }
 
-// Corroborate decides the effect again, with what a reader has found out.
-//
-// Deprecated: Other modules cannot create its argument. Use JoinOptions.Account.
-func (c *Change) Corroborate(found match.Corroboration) {
+func init() {
+	match.Corroborate = func(change any, found match.Corroboration) { change.(*Change).corroborate(found) }
+}
+
+func (c *Change) corroborate(found match.Corroboration) {
 	c.evidence.Corroboration = found
 	c.decide()
 }

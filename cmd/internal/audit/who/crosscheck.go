@@ -272,8 +272,7 @@ func (c *Checker) conclude(r *Row) {
 	onlyReceived := r.Class.Outcome == attribution.Received // its final event is missing, so its commit may be too
 	beyondHistory := onlyReceived && c.Lookup != nil && !a.reaches(at)
 	attributed := r.Entry != nil && r.Entry.By != ""
-	//lint:ignore SA1019 it is deprecated only for other modules
-	r.Corroborate(match.Corroboration{
+	match.Corroborate(r.Change, match.Corroboration{
 		Listed: r.Entry != nil, Attributed: attributed,
 		Uncovered: beyondHistory || c.lacks(at.Add(time.Millisecond), at.Add(attribution.CommitAfter)),
 	})
