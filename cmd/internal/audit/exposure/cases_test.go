@@ -89,6 +89,42 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
+func TestSkippedLines(t *testing.T) {
+	const name = "maria.lopez@x.org"
+	binding := ref("clusterrolebindings.rbac.authorization.k8s.io", "", "x")
+	for logged, want := range map[string]string{
+		"Maria.Lopez@x.org":      "user/Maria.Lopez@x.org",
+		"maria.lopez":            "user/maria.lopez ",
+		`maria.lopez\u0040x.org`: "clusterrolebindings",
+	} {
+		t.Run(logged, func(t *testing.T) {
+			var s script
+			s.send(sender{user: name}, "get", smtp, 200, "")
+			s.send(ops, "update", smtp, 200, "")
+			s.send(sender{user: "MARK"}, "create", binding, 201, "")
+			out, err := offline(t, strings.Replace(s.log(t), "MARK", logged, 1), name)
+			require.NoError(t, err)
+			assert.Contains(t, out, want)
+		})
+	}
+}
+
+func TestServiceAccountInOtherNamespaces(t *testing.T) {
+	var s script
+	s.send(sender{user: "system:serviceaccount:billing:deployer"}, "get", smtp, 200, "")
+	out, err := offline(t, s.log(t), "serviceaccount/deployer", "-n=billing")
+	require.NoError(t, err)
+	assert.Regexp(t, `Other namespaces were not searched.* billing/deployer\.`, out)
+}
+
+func TestPortForwardDoesNotHideExec(t *testing.T) {
+	var s script
+	s.send(jane, "get", ref("pods/exec", "shop", "web"), 101, "")
+	s.send(jane, "get", ref("pods/portforward", "shop", "web"), 101, "")
+	out, _ := offline(t, s.log(t), "jane")
+	assert.Regexp(t, `pod/web +exec .*pod's Secrets`, out)
+}
+
 func TestRoutes(t *testing.T) {
 	for _, c := range []struct {
 		verb, resource string
@@ -104,6 +140,9 @@ func TestRoutes(t *testing.T) {
 		{"create", "widgets.example.org", 504, "", "widgets.example.org/x +created"},
 		{"get", "machines.example.org/console", 200, "", "machines.example.org/x +console"},
 		{"create", "events.example.org", 201, "", "events.example.org/x +created"},
+		{"create", "serviceaccounts/token", 201, "?dryRun=All", "serviceaccount/x +token"},
+		{"patch", "pods/ephemeralcontainers", 200, "", "pod/x +debugged"},
+		{"create", "credentials.credentials.cozystack.io/mint", 201, "?dryRun=All", ""},
 		{"create", "widgets.example.org", 403, "", ""},
 		{"create", "widgets.example.org", 201, "?dryRun=All", ""},
 		{"get", "pods/log", 200, "", ""},
@@ -131,6 +170,7 @@ func TestRoutes(t *testing.T) {
 func TestWritesAfterARead(t *testing.T) {
 	for write, want := range map[string]string{
 		`"userAgent":"Helm/4.0.0"`:                                         "ROTATE",
+		`"userAgent":"helm-controller/v0.0.0"`:                             "ROTATE",
 		`"requestObject":{"metadata":{"labels":{"a":"b"}}}`:                "ROTATE",
 		`"requestObject":[{"op":"add","path":"/metadata/labels/a"}]`:       "ROTATE",
 		`"requestObject":{"metadata":{},"data":{}}`:                        "CHECK",
@@ -148,6 +188,16 @@ func TestWritesAfterARead(t *testing.T) {
 	}
 }
 
+func TestFieldManagersThatKeepTheValue(t *testing.T) {
+	for _, manager := range []string{"helm", "helm-controller", "kubectl-label", "kubectl-annotate"} {
+		var s script
+		s.send(jane, "get", smtp, 200, "")
+		s.send(ops, "patch", smtp, 200, "?fieldManager="+manager)
+		out, _ := offline(t, s.log(t), "jane")
+		assert.Regexp(t, `\AROTATE\n.*no sign of a new value`, out, manager)
+	}
+}
+
 func TestHelmReleases(t *testing.T) {
 	revision := func(n int) event.ObjectRef { return secretRef("shop", fmt.Sprint("sh.helm.release.v1.web.v", n)) }
 	var s script
@@ -161,6 +211,23 @@ func TestHelmReleases(t *testing.T) {
 	s.send(ops, "delete", revision(10), 200, "")
 	out, _ = offline(t, s.log(t), "jane")
 	assert.Regexp(t, `\ACHECK\nshop +Helm release web +listed .* deleted `, out)
+
+	t.Run("a stuck revision is deleted", func(t *testing.T) {
+		var s script
+		s.send(jane, "get", revision(9), 200, "")
+		s.send(ops, "create", revision(10), 201, "")
+		s.send(ops, "delete", revision(10), 200, "")
+		out, _ := offline(t, s.log(t), "jane")
+		assert.Regexp(t, `\AROTATE\nshop +Helm release web `, out)
+	})
+	t.Run("the release is installed again", func(t *testing.T) {
+		var s script
+		s.send(jane, "get", revision(1), 200, "")
+		s.send(ops, "delete", revision(1), 200, "")
+		s.send(ops, "create", revision(1), 201, "")
+		out, _ := offline(t, s.log(t), "jane")
+		assert.Regexp(t, `\AROTATE\nshop +Helm release web `, out)
+	})
 }
 
 func TestListNamesSecrets(t *testing.T) {
@@ -186,6 +253,23 @@ func TestIssuedTokens(t *testing.T) {
 	out, err := offline(t, s.log(t), "marianne", "-o=wide")
 	require.NoError(t, err)
 	assert.Regexp(t, `\nCHECK\nshop +pod/web .* JTI=2\nshop +serviceaccount/a .* JTI=1\nshop +serviceaccount/b .* JTI=1 +JTI=2\nFound`, strings.ReplaceAll(out, `"`, ""))
+}
+
+func TestTokensOfSeveralServiceAccounts(t *testing.T) {
+	var s script
+	for _, name := range []string{"a", "b"} {
+		issued := sender{user: "system:serviceaccount:shop:" + name, token: "JTI=" + name}
+		s.send(sender{user: "marianne"}, "create", ref("serviceaccounts/token", "shop", name), 201, "").Annotations[event.IssuedCredentialAnnotation] = issued.token
+		s.send(issued, "get", ref("pods/exec", "shop", name), 101, "")
+	}
+	s.send(sender{user: "marianne"}, "get", smtp, 200, "") // or else every line is read
+	out, _ := offline(t, s.log(t), "marianne")
+	assert.Regexp(t, `pod/a .*\n.*pod/b `, out)
+}
+
+func TestOnlyRegularFilesAreReadAgain(t *testing.T) {
+	assert.True(t, canReadAgain([]string{"testdata/workdays.log.gz"}))
+	assert.False(t, canReadAgain([]string{"testdata/workdays.log.gz", os.DevNull}))
 }
 
 func TestSwitchedLogins(t *testing.T) {
@@ -237,6 +321,35 @@ func TestSwitchedLogins(t *testing.T) {
 		s.send(jane, "get", target, 200, "")
 		switchTo("db.green", "update")
 		expect(t, "jane", `\AROTATE\nshop +secret/orders-db .*switched from an unknown login`)
+	})
+	byPlugin := func(verb string, o event.ObjectRef) {
+		e := s.send(ops, verb, o, 200, "")
+		e.UserAgent, e.AuditID = "kubectl-credentials/0.4.0", fmt.Sprint(len(s))
+	}
+	t.Run("the next command mints another login", func(t *testing.T) {
+		s = nil
+		s.send(jane, "get", target, 200, "")
+		switchTo("db.green", "update")
+		byPlugin("update", target)
+		byPlugin("create", credentialRef("shop", "queue.app", "mint"))
+		expect(t, "jane", `\AROTATE\nshop +secret/orders-db .*switched from an unknown login`)
+		expect(t, "ops", `switch OTHER_LOGIN db.green .*\n.* mint queue.app -n shop\n(?s:.*)a mint locks its clients out`)
+	})
+	t.Run("the next command mints a login that was read before", func(t *testing.T) {
+		s = nil
+		switchTo("db.blue", "create", "queue.app", "db.blue", "db.green")
+		byPlugin("update", target)
+		byPlugin("create", credentialRef("shop", "queue.app", "mint"))
+		s.send(jane, "get", target, 200, "")
+		expect(t, "jane", command)
+	})
+	t.Run("the engine has not applied the revoke", func(t *testing.T) {
+		s = nil
+		switchTo("db.blue", "create", loginNames[:]...)
+		s.send(jane, "get", target, 200, "")
+		revoked := &audit.Account{Namespace: "shop", Name: "db.blue", Hashed: true, Revoked: true, NotApplied: true, Entries: make([]audit.Entry, 1)}
+		out, _ := run(logOf(t, s...), []*audit.Account{revoked}, "jane")
+		assert.Regexp(t, `\AROTATE\nshop +db.blue +read .*replaced, but not applied yet`, out)
 	})
 	t.Run("only the mint is logged", func(t *testing.T) {
 		s = nil

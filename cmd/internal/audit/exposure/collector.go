@@ -29,12 +29,23 @@ type sight struct {
 	secret    string    // the name in the request
 }
 
-// merge prefers a known route, and then the access that ended last.
+// gravity ranks the routes to one object.
+func (s sight) gravity() int {
+	switch s.reason {
+	case "":
+		return 0
+	case reachesSecrets:
+		return 2
+	}
+	return 1
+}
+
+// merge prefers the graver route, and then the access that ended last.
 func (s sight) merge(other sight) sight {
 	if s.access == "" {
 		return other
 	}
-	order := cmp.Or(cmp.Compare(min(len(other.reason), 1), min(len(s.reason), 1)), other.until.Compare(s.until), other.at.Compare(s.at))
+	order := cmp.Or(cmp.Compare(other.gravity(), s.gravity()), other.until.Compare(s.until), other.at.Compare(s.at))
 	if order > 0 {
 		s, other = other, s
 	}

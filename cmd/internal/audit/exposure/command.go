@@ -32,8 +32,9 @@ type Search struct {
 	output           string
 	exitCode, strict bool
 	ownUsers         []string
-	incomplete       error     // a log file is damaged
-	watermark        time.Time // where the answer of an archive ends
+	incomplete       error        // a log file is damaged
+	watermark        time.Time    // where the answer of an archive ends
+	readSkippedLines func() error // nil unless the search skipped the lines without the subject's name
 }
 
 const (
@@ -118,10 +119,15 @@ func (s *Search) finishReport() error {
 	if len(s.ownUsers) > 0 {
 		s.Own = attribution.Components(s.ownUsers)
 	}
-	rows, replaced, err := s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
-	if err != nil {
+	if err := s.findRows(); err != nil {
 		return err
 	}
+	if s.toRotate() == 0 && s.readSkippedLines != nil { // they can have the name in another spelling or encoding
+		if err := errors.Join(s.readSkippedLines(), s.findRows()); err != nil {
+			return err
+		}
+	}
+	rows := s.Report.Rows
 	for i := range rows {
 		rows[i].Command = s.rotation(&rows[i])
 	}
@@ -133,10 +139,24 @@ func (s *Search) finishReport() error {
 	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}
-	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()
+	if slices.ContainsFunc(rows, mayBeSwitched) {
+		s.Notes = append(s.Notes, "If a login is rotated by switch, which the log may not show, a mint locks its clients out. Use switch --leaked instead.")
+	}
+	if account, ok := strings.CutPrefix(s.subject.serviceAccount, serviceAccountPrefix); ok {
+		s.Notes = append(s.Notes, "Other namespaces were not searched. To search them, omit --namespace and name it "+strings.Replace(account, ":", "/", 1)+".")
+	}
+	s.Report.Rows, s.Complete = append([]Row{}, rows...), s.Coverage.Complete()
 	s.Coverage.Missing = append([]coverage.Span{}, s.Coverage.Missing...) // an array in JSON, even if it is empty
 	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete, s.enforce())
 }
+
+func (s *Search) findRows() (err error) {
+	s.Report.Rows, s.Replaced, err = s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
+	return err
+}
+
+// mayBeSwitched reports whether a row's command is a mint.
+func mayBeSwitched(r Row) bool { return r.Command != "" && r.target == nil && r.State != NotApplied }
 
 // enforce applies --exit-code and --strict.
 func (s *Search) enforce() error {

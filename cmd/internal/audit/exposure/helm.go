@@ -2,6 +2,7 @@ package exposure
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,6 +16,9 @@ import (
 const helmRelease Kind = "helm"
 
 var releaseSecret = regexp.MustCompile(`^sh\.helm\.release\.v1\.(.+)\.v(\d+)$`)
+
+// isHelm takes the name of a program or a field manager. Flux runs Helm as helm-controller.
+func isHelm(name string) bool { return strings.EqualFold(name, "helm") || name == "helm-controller" }
 
 // releaseOrSecret returns the release that a Secret is a revision of, or else the Secret.
 func releaseOrSecret(secret object) object {
@@ -46,25 +50,37 @@ func secretsOf(e *event.Event) object {
 	return key
 }
 
-// newestRevisions returns the newest Secret that the log shows of each release.
+// newestRevisions returns the newest Secret that the log shows of each release, and prefers one that still exists.
 func (c *Collector) newestRevisions() map[object]object {
 	revision := func(secret object) int {
 		n, _ := strconv.Atoi(secret.name[strings.LastIndex(secret.name, "v")+1:]) // 0 for no Secret
 		return n
 	}
-	newest := map[object]object{}
+	newest, existing := map[object]object{}, map[object]object{}
 	for secret := range c.histories {
-		if release := releaseOrSecret(secret); release != secret && revision(secret) >= revision(newest[release]) {
+		release := releaseOrSecret(secret)
+		if release == secret {
+			continue
+		}
+		if revision(secret) >= revision(newest[release]) {
 			newest[release] = secret
 		}
+		if c.exists(secret) && revision(secret) >= revision(existing[release]) {
+			existing[release] = secret
+		}
 	}
+	maps.Copy(newest, existing)
 	return newest
+}
+
+func (c *Collector) exists(secret object) bool {
+	return c.histories[secret].Last > c.lastDeletion(secret).At
 }
 
 // releaseRow ends only when the release is uninstalled: an upgrade carries the values over, and prunes old revisions.
 func (c *Collector) releaseRow(newest object, s sight, action Action) Row {
 	h, deleted := c.histories[newest], c.lastDeletion(newest)
-	if installedAgain := h.Last > deleted.At; installedAgain {
+	if c.exists(newest) {
 		deleted = write{}
 	}
 	row := changedSince(s, action, deleted, Deleted)

@@ -43,7 +43,7 @@ func isHarmless(e *event.Event) bool {
 	switch resource := resourceOf(o); {
 	case resource == "secrets", isConnection(e):
 		return false
-	case isRead(e), e.DryRun():
+	case isRead(e), e.DryRun() && o.Subresource == "": // a subresource can ignore dryRun, as serviceaccounts/token does
 		return true
 	case o.APIGroup == "authentication.k8s.io", o.APIGroup == "authorization.k8s.io": // reviews, which store nothing
 		return true
@@ -54,6 +54,8 @@ func isHarmless(e *event.Event) bool {
 	}
 	return o.Subresource == "scale"
 }
+
+const reachesSecrets = "reaches the pod's Secrets"
 
 var pastTense = map[string]string{"create": "created", "update": "changed", "patch": "changed", "delete": "deleted", "deletecollection": "deleted"}
 
@@ -77,7 +79,7 @@ func routeOf(e *event.Event) route {
 		r.access = "debugged"
 		fallthrough
 	case r.kind == Pod && slices.Contains([]string{"exec", "attach", "created"}, r.access):
-		r.reason = "reaches the pod's Secrets"
+		r.reason = reachesSecrets
 	case resource == "nodes" && r.access == "proxy":
 		r.reason = "reaches every pod on the node"
 	case r.access == "portforward", r.access == "proxy":

@@ -66,7 +66,8 @@ func (h history) existedDuring(s sight) bool {
 // ROTATE. Helm applies every object of a release at each upgrade. For switch, see target.
 func keepsValue(e *event.Event) bool {
 	manager := audit.Parameters(e).Get("fieldManager")
-	byHelm := manager == "helm" || strings.HasPrefix(e.UserAgent, "Helm/")
+	program, _, _ := strings.Cut(e.UserAgent, "/")
+	byHelm := isHelm(manager) || isHelm(program)
 	onlyMetadata := manager == "kubectl-label" || manager == "kubectl-annotate" || e.Annotations[audit.MetadataPatchAnnotation] != ""
 	return byHelm || onlyMetadata || isSwitchWrite(e)
 }
@@ -110,6 +111,7 @@ func (all *histories) spill() {
 // loadHistories keeps the histories that a row can need. It comes after the last request.
 func (c *Collector) loadHistories(passwords map[object]*password) error {
 	c.everyone.spill()
+	clear(c.histories)
 	listed := 0
 	return c.everyone.spooled.each(func(h history) {
 		key := h.key()

@@ -81,10 +81,12 @@ func (s *Search) readLogs(ctx context.Context) error {
 	if err := s.readRequests(ctx, files); err != nil {
 		return err
 	}
-	if !s.identity.found && s.User != "" && s.tokens.deferred == nil { // the search skipped most lines, and their names
-		if _, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now}, s.Collector); err != nil {
+	if s.User != "" && s.tokens.deferred == nil {
+		search := func(text string) error {
+			_, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now, Sender: text}, s.Collector)
 			return err
 		}
+		s.readSkippedLines = func() error { return errors.Join(search(""), s.followTokens(search)) }
 	}
 	if clusters := files.Logs.Clusters; len(clusters) > 1 { // a write in one would seem to replace a value in another
 		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(clusters, ", "))

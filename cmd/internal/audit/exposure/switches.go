@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -17,10 +18,10 @@ import (
 const (
 	switchManager = "mintlog-switch"
 	pluginAgent   = "kubectl-credentials/"
-	// targetHint precedes the target's name in the user agent of a switch's mint, from 0.5.0.
-	targetHint = " switch-target/"
 	// switchStep is the longest time from a get to the claim, and from the claim to the mint.
 	switchStep = time.Minute
+	// switchRun is the longest time from a claim to its publication, for a claim that nothing else links to a mint.
+	switchRun = time.Hour
 )
 
 // isSwitchWrite also goes by the program, because GKE does not log the field manager.
@@ -57,7 +58,7 @@ func (s *switchCalls) add(e *event.Event) {
 	if !isWrite && !isCredential || o.Name == "" || e.Stage == event.RequestReceived {
 		return
 	}
-	program, target, _ := strings.Cut(strings.Clone(e.UserAgent), targetHint)
+	program, target, _ := strings.Cut(strings.Clone(e.UserAgent), cli.SwitchTarget)
 	c := call{
 		client: client{strings.Clone(o.Namespace), strings.Clone(e.User.Username), strings.Clone(attribution.TokenID(e)), program},
 		name:   strings.Clone(o.Name), start: e.RequestReceivedTimestamp, end: e.StageTimestamp, created: e.Verb == "create", target: target,
@@ -132,7 +133,8 @@ func (s *switchCalls) targetOf(key object, writes []call) *target {
 		if i+1 < len(writes) && writes[i+1].start.Before(until) {
 			until = writes[i+1].start
 		}
-		mints, pair := s.mintsAfter(w, until)
+		isContinued := i+1 < len(writes) && writes[i+1].client == w.client && writes[i+1].start.Sub(w.start) < switchRun
+		mints, pair := s.mintsAfter(w, until, isContinued)
 		// The run after one that was killed claims again, and mints the same login.
 		isRetry := len(claimed) > 0 && hasName(mints, claimed[0].name)
 		switch {
@@ -156,8 +158,9 @@ func hasName(calls []call, name string) bool {
 	return slices.ContainsFunc(calls, func(c call) bool { return c.name == name })
 }
 
-// mintsAfter returns the mints that a write can have claimed the Secret for, and the gets of the run's two logins.
-func (s *switchCalls) mintsAfter(w call, until time.Time) (mints, pair []call) {
+// mintsAfter returns the mints that a write can have claimed the Secret for, and the gets of the run's two logins. A write
+// that the client did not continue may have ended a run, and the next mint is then of another command.
+func (s *switchCalls) mintsAfter(w call, until time.Time, isContinued bool) (mints, pair []call) {
 	gets := between(s.gets[w.client], w.start.Add(-switchStep), w.start)
 	for _, get := range slices.Backward(gets) {
 		if len(pair) < 2 && !hasName(pair, get.name) {
@@ -165,9 +168,11 @@ func (s *switchCalls) mintsAfter(w call, until time.Time) (mints, pair []call) {
 		}
 	}
 	for _, mint := range between(s.mints[w.client], w.start, until) {
-		isOfThisRun := len(gets) == 0 || hasName(gets, mint.name)
+		isOfThisRun := hasName(pair, mint.name)
 		if mint.target != "" {
 			isOfThisRun = mint.target == w.name
+		} else if isContinued {
+			isOfThisRun = len(gets) == 0 || hasName(gets, mint.name)
 		}
 		if isOfThisRun {
 			mints = append(mints, mint)
