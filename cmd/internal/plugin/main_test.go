@@ -527,6 +527,16 @@ func TestImpersonationAndNamespaceGoToTheServer(t *testing.T) {
 	assert.Contains(t, r.err, "kubectl credentials history postgres-orders.app -n tenant-beta")
 }
 
+func TestSwitchNamesItsTargetInTheUserAgent(t *testing.T) {
+	s := newServer(t)
+	s.answers["GET /api/v1/namespaces/tenant-acme/secrets/orders-db"] = sends(403, "{}")
+	s.command(t, "switch", "orders.blue", "orders.green", "--to-secret", "orders-db")
+	require.NotEmpty(t, s.requests())
+	for _, request := range s.requests() {
+		assert.Regexp(t, `^kubectl-credentials/.* switch-target/orders-db$`, request.header.Get("User-Agent"))
+	}
+}
+
 func TestWarningsOfTheServerArePrintedEscaped(t *testing.T) {
 	s := newServer(t)
 	s.answers["POST "+app+"/mint"] = func(w http.ResponseWriter, r *http.Request) {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
@@ -171,6 +172,7 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 		hint = "The switch is unfinished. Run the same command again to resume it."
 		fmt.Fprintln(t.err, printable.Escape(line))
 	}
+	c.config.UserAgent += cli.SwitchTarget + s.options.Secret
 	err := rotation.Switch(ctx, c.config, s.options)
 	if err == nil {
 		if s.options.Leaked != "" && !s.options.DryRun {
