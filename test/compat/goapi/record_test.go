@@ -17,7 +17,7 @@ import (
 
 var release = flag.String("release", "", "VERSION=COMMIT of the release to record")
 
-// TestRecordGoAPI writes testdata/<release>/api.go.txt with what earlier releases lack. See CONTRIBUTING.md.
+// TestRecordGoAPI writes testdata/<release>/api.go.txt with what earlier releases lack. See ../README.md.
 func TestRecordGoAPI(t *testing.T) {
 	version, commit, ok := strings.Cut(*release, "=")
 	require.True(t, ok, "-release is required")
