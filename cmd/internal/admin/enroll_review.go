@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/mintlog/mintlog/cmd/internal/gitops"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
@@ -156,23 +157,11 @@ func (r *accountsReview) checkManagers(ctx context.Context, client kubernetes.In
 		if err != nil { // the plan has just read it, so it is gone or the write will fail too
 			continue
 		}
-		if manager := managerOf(object); manager != "" {
+		if manager := gitops.Manager(object); manager != "" {
 			r.warn("%s manages the %s in %s and will restore it: make this change in its source too (in mintlog's chart, enrolledNamespaces and enrolledAccounts)",
 				manager, change.Object, r.namespace)
 		}
 	}
-}
-
-func managerOf(object metav1.Object) string {
-	switch {
-	case object.GetAnnotations()["meta.helm.sh/release-name"] != "":
-		return "Helm"
-	case object.GetLabels()["kustomize.toolkit.fluxcd.io/name"] != "":
-		return "Flux"
-	case object.GetAnnotations()["argocd.argoproj.io/tracking-id"] != "":
-		return "Argo CD"
-	}
-	return ""
 }
 
 // present prints the warnings. If asks is true and accounts would lose their grant, it returns an error unless the user agrees.
