@@ -127,7 +127,7 @@ const exitCodes = `Exit codes:
   4  credential not found (404), or the API is not installed
   5  conflict: a precondition failed, or another change came first
   6  temporary failure (429, 503, request timeout, no connection)
-  7  wait or switch timed out
+  7  wait, switch or adopt timed out
   8  list --exit-code listed a credential`
 
 func newRoot(t terminal) *cobra.Command {
@@ -154,7 +154,7 @@ func newRoot(t terminal) *cobra.Command {
 	flags.AddFlags(root.PersistentFlags())
 	c := &connection{flags: flags, flagSet: root.PersistentFlags(), terminal: t}
 	root.PersistentFlags().IntVarP(&c.level, "v", "v", 0, "Log level. At 6 and above, requests are logged to standard error, without headers or bodies.")
-	root.AddCommand(newList(c), newMint(c), newRevoke(c), newSwitch(c), newHistory(c), newWait(c), newUI(c), newOptions(t), newVersion(t))
+	root.AddCommand(newList(c), newMint(c), newRevoke(c), newSwitch(c), newAdopt(c), newHistory(c), newWait(c), newUI(c), newOptions(t), newVersion(t))
 	root.SetUsageTemplate(usageTemplate)
 	root.SetOut(t.out) // the completion command keeps what it writes to
 	printable.Strict(root, func(given string) error { return unknownCommand(root, given) })

@@ -1,0 +1,241 @@
+package plugin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/prometheus/common/model"
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
+	"github.com/mintlog/mintlog/cmd/printable"
+)
+
+const adoptHelp = `Move the clients of a CloudNativePG Cluster from its owner's login to scheduled
+rotation.
+
+The command creates two logins that act as the owner, writes one to a new
+Secret, points every workload and CronJob that reads the owner's Secret at it,
+and creates a CronJob that runs switch. It prints its plan and asks first.
+
+If a client cannot be moved, if Flux, Argo CD or Helm would revert a change, or
+if a permission is missing, it changes nothing. Run it again to resume.
+
+The old login keeps working until you run the command with --disable-old-login.`
+
+type adoptFlags struct {
+	request        adopt.Request
+	logins         []string
+	dryRun, output string
+	yes            bool
+	timeout        time.Duration
+}
+
+func newAdopt(c *connection) *cobra.Command {
+	var f adoptFlags
+	cmd := &cobra.Command{
+		Use:   "adopt cluster/NAME --every DURATION",
+		Short: "Put an existing CloudNativePG database on scheduled rotation",
+		Long:  adoptHelp,
+		Example: `  kubectl credentials adopt cluster/orders --every 30d
+  kubectl credentials adopt cluster/orders --every 30d --dry-run -o yaml
+  kubectl credentials adopt cluster/orders --disable-old-login`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.parse(args); err != nil {
+				return err
+			}
+			client, err := c.open()
+			if err != nil {
+				return err
+			}
+			return f.run(logr.NewContext(cmd.Context(), logr.Discard()), client, c.terminal) // verbose client-go logging would print Secrets
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.request.Every, "every", "", "Rotate when the password is older than this, such as 12h or 30d.")
+	flags.StringVar(&f.request.Secret, "to-secret", "", "Secret that the clients move to. Defaults to NAME-db.")
+	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new PostgreSQL roles.")
+	flags.BoolVar(&f.request.Prepare, "prepare", false, "Stop once the new Secret holds a login, so that you can move the clients yourself or in Git.")
+	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "Disable the owner's login after an adoption. Refuses while it has sessions, or anything references its Secret.")
+	flags.StringVar(&f.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
+	flags.Lookup("dry-run").NoOptDefVal = "server"
+	flags.StringVarP(&f.output, "output", "o", "", `With --dry-run, "yaml" prints the objects and patches, and needs no permission to write them.`)
+	flags.BoolVarP(&f.yes, "yes", "y", false, "Skip the confirmation prompt.")
+	flags.DurationVar(&f.timeout, "timeout", 15*time.Minute, "Time limit for the changes.")
+	return cmd
+}
+
+var (
+	clusterArgument = regexp.MustCompile(`^clusters?(?:\.postgresql\.cnpg\.io)?/([a-z](?:[a-z0-9-]*[a-z0-9])?)$`)
+	loginName       = regexp.MustCompile(`^[a-z][a-z0-9]{0,62}$`)
+)
+
+func (f *adoptFlags) parse(args []string) error {
+	r := &f.request
+	match := clusterArgument.FindStringSubmatch(strings.Join(args, " "))
+	if match == nil {
+		return usage("expected one argument, cluster/NAME")
+	}
+	if r.Cluster = match[1]; r.Secret == "" {
+		r.Secret = r.Cluster + "-db"
+	}
+	every, err := model.ParseDuration(r.Every)
+	invalidLogin := slices.ContainsFunc(f.logins, func(name string) bool { return !loginName.MatchString(name) })
+	switch {
+	case r.DisableOldLogin && (r.Every != "" || r.Prepare):
+		return usage("--disable-old-login is a separate step, and cannot be used with --every or --prepare")
+	case r.Every == "" && !r.DisableOldLogin && !r.Prepare:
+		return usage("--every is required")
+	case r.Every != "" && (err != nil || time.Duration(every) < time.Hour):
+		return usage("--every must be a duration of at least 1h, such as 30d, not %q", r.Every)
+	case len(f.logins) != 2 || f.logins[0] == f.logins[1] || invalidLogin:
+		return usage("--logins must be two different names of lowercase letters and digits")
+	case len(validation.IsDNS1123Subdomain(r.Secret)) > 0 || strings.HasSuffix(r.Secret, ".account"):
+		return usage("--to-secret must be a Secret name that does not end in .account, not %q", r.Secret)
+	case f.dryRun != "none" && f.dryRun != "server":
+		return usage("--dry-run must be server or none, not %q", f.dryRun)
+	case f.output != "" && (f.output != "yaml" || f.dryRun == "none"):
+		return usage("--output must be yaml, and requires --dry-run")
+	case f.timeout <= 0:
+		return usage("--timeout must be positive")
+	}
+	r.Logins = [2]string(f.logins)
+	return nil
+}
+
+const nothingChanged = "Nothing was changed."
+
+func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
+	say := func(line string) { fmt.Fprintln(t.err, printable.Escape(line)) }
+	f.request.Namespace = c.namespace
+	adopter, err := adopt.New(c.config, f.request, say)
+	if err != nil {
+		return other("", "preparing the connection: %w", err)
+	}
+	plan, err := adopter.Plan(ctx)
+	if err != nil {
+		return &failure{err: err, code: c.call("").failed(err).code, hint: nothingChanged}
+	}
+	if len(plan.Obstacles) > 0 {
+		return &failure{err: errors.New(strings.Join(plan.Obstacles, "\n")), code: exitUsage, hint: nothingChanged}
+	}
+	for i, step := range plan.Steps {
+		say(fmt.Sprintf("%2d. %s", i+1, step.Summary))
+	}
+	for _, note := range plan.Notes {
+		say("Note: " + note + ".")
+	}
+	if len(plan.Steps) == 0 {
+		say("Nothing to do. " + f.outcome(c, plan))
+		return nil
+	}
+	if f.output != "" {
+		return printManifests(t, plan)
+	}
+	if len(plan.Managed) > 0 {
+		hint := nothingChanged + " Make these changes in their source: --dry-run -o yaml prints them. Run with --prepare before you move a client."
+		return &failure{err: errors.New(strings.Join(plan.Managed, "\n")), code: exitUsage, hint: hint}
+	}
+	if err := preflightFailure(c, adopter.Preflight(ctx, plan), say); err != nil {
+		return err
+	}
+	switch {
+	case f.dryRun == "server":
+		say("Dry run: nothing was changed.")
+		return nil
+	case f.yes:
+	case !t.interactive:
+		return usage("cannot confirm without a terminal: pass --yes to apply this plan")
+	default:
+		if err := confirm(ctx, t, fmt.Sprintf("Apply this plan in %s?", printable.Name(c.namespace))); err != nil {
+			return err
+		}
+		if err := checkUnchanged(ctx, adopter, plan); err != nil {
+			return &failure{err: err, code: exitConflict, hint: nothingChanged + " Run the same command again."}
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.timeout)
+	defer cancel()
+	if plan, err = adopter.Apply(ctx, plan); err == nil {
+		say("Done. " + f.outcome(c, plan))
+		return nil
+	}
+	const resume = "Run the same command again to resume."
+	if unfinished := unfinishedWait(err, f.timeout, resume); unfinished != nil {
+		return unfinished
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return &failure{err: err, code: exitTime, hint: resume}
+	}
+	return &failure{err: err, code: c.call("").failed(err).code, hint: resume}
+}
+
+// checkUnchanged plans again, because a client may have appeared while the prompt was open.
+func checkUnchanged(ctx context.Context, adopter *adopt.Adopter, confirmed *adopt.Plan) error {
+	current, err := adopter.Plan(ctx)
+	if err != nil {
+		return err
+	}
+	sameSteps := slices.EqualFunc(current.Steps, confirmed.Steps, func(a, b adopt.Step) bool { return a.Summary == b.Summary })
+	if !sameSteps || len(current.Obstacles)+len(current.Managed) > 0 {
+		return errors.New("the plan has changed since it was printed")
+	}
+	return nil
+}
+
+func printManifests(t terminal, plan *adopt.Plan) error {
+	for _, managed := range plan.Managed {
+		fmt.Fprintf(t.err, "Note: %s.\n", printable.Escape(managed))
+	}
+	manifests, err := plan.Manifests()
+	if err != nil {
+		return other("", "printing the plan: %w", err)
+	}
+	fmt.Fprintln(t.err, "Dry run: nothing was changed. The SQL and the Secret are not in the output: --prepare applies them, and must run before a client moves.")
+	_, err = io.WriteString(t.out, manifests)
+	return written(err)
+}
+
+func preflightFailure(c *client, refusals []error, say func(string)) error {
+	if len(refusals) == 0 {
+		return nil
+	}
+	code := c.call("").failed(refusals[0]).code
+	for _, err := range refusals {
+		say("Refused: " + strings.ReplaceAll(err.Error(), "\n", "; "))
+		if errors.Is(err, adopt.ErrForbidden) || apierrors.IsForbidden(err) {
+			code = exitRefused
+		}
+	}
+	return &failure{err: errors.New("the server would refuse the steps above"), code: code, hint: nothingChanged}
+}
+
+func (f *adoptFlags) outcome(c *client, plan *adopt.Plan) string {
+	r := f.request
+	switch {
+	case r.DisableOldLogin:
+		return "The old login is disabled."
+	case r.Prepare:
+		return fmt.Sprintf("secret/%s holds a login. Move the clients to it, then run the command without --prepare.", r.Secret)
+	case !plan.OldLoginEnabled():
+		return fmt.Sprintf("The rotation of secret/%s is set to every %s.", r.Secret, r.Every)
+	}
+	words := []string{"adopt", "cluster/" + r.Cluster, "--disable-old-login"}
+	if r.Secret != r.Cluster+"-db" {
+		words = append(words, "--to-secret", r.Secret)
+	}
+	if r.Logins != [2]string{"blue", "green"} {
+		words = append(words, "--logins", strings.Join(f.logins, ","))
+	}
+	return fmt.Sprintf("The rotation of secret/%s is set to every %s. The old login still works; to disable it, run: %s", r.Secret, r.Every, c.call("").command(words...))
+}

@@ -1,0 +1,210 @@
+package adopt
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	api "github.com/mintlog/mintlog/mint/client"
+	"github.com/mintlog/mintlog/mint/client/rotation"
+	"github.com/mintlog/mintlog/mint/enrolment"
+)
+
+const fieldManager = "mintlog-adopt"
+
+// Preflight returns an error for each request of the plan that the server would refuse. It changes nothing. Plan has
+// already used the permissions to read and to run psql.
+func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
+	for _, step := range p.Steps {
+		var err error
+		switch step.action {
+		case grant:
+			err = a.grant(ctx, p, true)
+		case create, merge, patch:
+			err = a.write(ctx, step, metav1.DryRunAll)
+			if step.object.GetKind() == "RoleBinding" && apierrors.IsNotFound(err) { // a dry run has not stored the Role
+				err = nil
+			}
+		case awaitLogins:
+			err = a.authorizeLogins(ctx, "get", "")
+		case fillSecret:
+			secret := authorizationv1.ResourceAttributes{Verb: "update", Resource: "secrets", Name: a.Secret}
+			err = errors.Join(a.authorizeLogins(ctx, "get", ""), a.authorizeLogins(ctx, "create", v1alpha1.MintSubresource), a.authorize(ctx, secret))
+			if err == nil && p.state.target == nil {
+				err = a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "create", Resource: "secrets"})
+			}
+		}
+		if err != nil {
+			refusals = append(refusals, fmt.Errorf("%s: %w", step.Summary, err))
+		}
+	}
+	return refusals
+}
+
+// ErrForbidden means that the caller lacks a permission.
+var ErrForbidden = errors.New("missing permission")
+
+func (a *Adopter) authorize(ctx context.Context, request authorizationv1.ResourceAttributes) error {
+	request.Namespace = a.Namespace
+	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &request}}
+	review, err := a.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+	if err != nil || review.Status.Allowed {
+		return err
+	}
+	return fmt.Errorf("%w: %s on %s", ErrForbidden, request.Verb, strings.TrimSpace(strings.TrimSuffix(request.Resource+"/"+request.Subresource, "/")+" "+request.Name))
+}
+
+func (a *Adopter) authorizeLogins(ctx context.Context, verb, subresource string) error {
+	for _, name := range a.credentials() {
+		request := authorizationv1.ResourceAttributes{Verb: verb, Group: v1alpha1.GroupName, Resource: v1alpha1.CredentialResource, Subresource: subresource, Name: name}
+		if err := a.authorize(ctx, request); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Apply takes the plan's steps, and returns a new plan as evidence that none remains.
+func (a *Adopter) Apply(ctx context.Context, p *Plan) (*Plan, error) {
+	for i, step := range p.Steps {
+		a.Progress(fmt.Sprintf("[%d/%d] %s", i+1, len(p.Steps), step.Summary))
+		if err := a.take(ctx, p, step); err != nil {
+			return nil, err
+		}
+	}
+	after, err := a.Plan(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(after.Obstacles) > 0:
+		return nil, fmt.Errorf("the namespace changed during the run: %s", after.Obstacles[0])
+	case len(after.Steps) > 0:
+		return nil, fmt.Errorf("the namespace changed during the run, and this remains: %s", after.Steps[len(after.Steps)-1].Summary)
+	}
+	return after, nil
+}
+
+func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
+	switch step.action {
+	case grant:
+		return a.grant(ctx, p, false)
+	case awaitLogins:
+		return a.poll(ctx, a.pendingLogins)
+	case execute:
+		_, err := a.psql(ctx, step.sql)
+		return err
+	case fillSecret:
+		return rotation.Switch(ctx, a.config, rotation.Options{
+			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret, URI: p.uri, URIKey: uriKey,
+			IfOlder: math.MaxInt64, Progress: func(line string) { a.Progress("  " + line) },
+		})
+	case awaitRollout:
+		return a.poll(ctx, func(ctx context.Context) (string, error) { return a.pendingMove(ctx, p, step.object) })
+	case awaitNoLogin:
+		return a.poll(ctx, func(ctx context.Context) (string, error) {
+			roles, err := a.readRoles(ctx)
+			if err != nil || !roles[p.cluster.owner].Login {
+				return "", err
+			}
+			return p.cluster.owner + " can still log in", nil
+		})
+	}
+	return a.write(ctx, step)
+}
+
+func (a *Adopter) poll(ctx context.Context, check func(context.Context) (string, error)) error {
+	return api.Poll(ctx, time.Second, func(pending string) { a.Progress("  Waiting: " + pending + ".") }, check)
+}
+
+// grant reads the enrollment again, because EnrollAccounts replaces it and the confirmation may have taken long.
+func (a *Adopter) grant(ctx context.Context, p *Plan, dryRun bool) error {
+	objects, err := a.list(ctx, a.Namespace, "Role", "RoleBinding")
+	if err != nil {
+		return err
+	}
+	accounts, err := a.accountsToGrant(objects)
+	if accounts == nil {
+		return err
+	}
+	enroller := enrolment.Enroller{Client: a.typed, Identities: p.state.installation.identities, DryRun: dryRun}
+	_, err = enroller.EnrollAccounts(ctx, a.Namespace, accounts)
+	return err
+}
+
+func (a *Adopter) write(ctx context.Context, step Step, dryRun ...string) error {
+	o := step.object
+	if step.action == create {
+		_, err := a.resource(o.GetKind()).Create(ctx, o, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
+		return err
+	}
+	patchType, content := types.MergePatchType, any(o.Object)
+	if step.action == patch {
+		operations := step.operations
+		// A workload's operations test what they replace, and an autoscaler may change its generation at any time.
+		if _, isWorkload := podSpecPaths[o.GetKind()]; !isWorkload {
+			operations = append([]operation{{"test", "/metadata/generation", o.GetGeneration()}}, operations...)
+		}
+		patchType, content = types.JSONPatchType, operations
+	}
+	body, err := json.Marshal(content)
+	if err == nil {
+		_, err = a.resource(o.GetKind()).Patch(ctx, o.GetName(), patchType, body, metav1.PatchOptions{FieldManager: fieldManager, DryRun: dryRun})
+	}
+	return err
+}
+
+// pendingLogins tolerates refusals, because a new grant takes a moment to reach the mint server.
+func (a *Adopter) pendingLogins(ctx context.Context) (string, error) {
+	credentials, err := api.New(a.config, a.Namespace)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range a.credentials() {
+		c, err := credentials.Get(ctx, name)
+		switch {
+		case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+			return fmt.Sprintf("%s is not served yet (see the status of accountset/%s)", name, a.Cluster), nil
+		case err != nil:
+			return "", err
+		case c.Status.Engine == nil || c.Status.Engine.State != v1alpha1.EngineApplied:
+			return "CloudNativePG has not applied the password of " + name, nil
+		}
+	}
+	return "", nil
+}
+
+func (a *Adopter) pendingMove(ctx context.Context, p *Plan, workload *object) (string, error) {
+	objects, err := a.list(ctx, a.Namespace, workload.GetKind(), "ReplicaSet", "Pod")
+	if err != nil {
+		return "", err
+	}
+	clients, err := findClients(objects, p.state.cluster.GetUID())
+	if err != nil {
+		return "", err
+	}
+	for _, c := range clients {
+		if c.GetUID() != workload.GetUID() {
+			continue
+		}
+		if c.reads(p.cluster.ownerSecret) {
+			return "", fmt.Errorf("the change to %s was reverted", describe(workload))
+		}
+		if pending := pendingRollout(c.object); pending != "" {
+			return describe(workload) + ": " + pending, nil
+		}
+	}
+	if pod := podReading(clients, workload, p.cluster.ownerSecret); pod != nil {
+		return fmt.Sprintf("%s still reads secret/%s", describe(pod), p.cluster.ownerSecret), nil
+	}
+	return "", nil
+}

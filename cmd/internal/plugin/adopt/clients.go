@@ -1,0 +1,235 @@
+package adopt
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// podSpecPaths has every built-in kind that contains a pod spec.
+var podSpecPaths = map[string]string{
+	"Pod": "/spec", "PodTemplate": "/template/spec", "CronJob": "/spec/jobTemplate/spec/template/spec",
+	"Deployment": "/spec/template/spec", "StatefulSet": "/spec/template/spec", "DaemonSet": "/spec/template/spec",
+	"ReplicaSet": "/spec/template/spec", "ReplicationController": "/spec/template/spec", "Job": "/spec/template/spec",
+}
+
+// A reference is one use of a Secret in a pod spec.
+type reference struct {
+	secret   string
+	namePath string            // JSON pointer to the Secret's name
+	keys     map[string]string // by JSON pointer; empty if every key is read
+	readers  []string          // containers
+}
+
+func references(spec *corev1.PodSpec, root string) (found []reference) {
+	mounters := map[string][]string{}
+	scan := func(path string, c corev1.Container) {
+		for i, env := range c.Env {
+			if env.ValueFrom != nil && env.ValueFrom.SecretKeyRef != nil {
+				from, at := env.ValueFrom.SecretKeyRef, fmt.Sprintf("%s/env/%d/valueFrom/secretKeyRef", path, i)
+				found = append(found, reference{from.Name, at + "/name", map[string]string{at + "/key": from.Key}, []string{c.Name}})
+			}
+		}
+		for i, from := range c.EnvFrom {
+			if from.SecretRef != nil {
+				found = append(found, reference{from.SecretRef.Name, fmt.Sprintf("%s/envFrom/%d/secretRef/name", path, i), nil, []string{c.Name}})
+			}
+		}
+		for _, mount := range c.VolumeMounts {
+			mounters[mount.Name] = append(mounters[mount.Name], c.Name)
+		}
+	}
+	for i, c := range spec.InitContainers {
+		scan(fmt.Sprintf("%s/initContainers/%d", root, i), c)
+	}
+	for i, c := range spec.Containers {
+		scan(fmt.Sprintf("%s/containers/%d", root, i), c)
+	}
+	for i, c := range spec.EphemeralContainers {
+		scan(fmt.Sprintf("%s/ephemeralContainers/%d", root, i), corev1.Container(c.EphemeralContainerCommon))
+	}
+	for i, volume := range spec.Volumes {
+		add := func(secret, at, nameField string, items []corev1.KeyToPath) {
+			keys := map[string]string{}
+			for j, item := range items {
+				keys[fmt.Sprintf("%s/items/%d/key", at, j)] = item.Key
+			}
+			found = append(found, reference{secret, at + "/" + nameField, keys, mounters[volume.Name]})
+		}
+		if volume.Secret != nil {
+			add(volume.Secret.SecretName, fmt.Sprintf("%s/volumes/%d/secret", root, i), "secretName", volume.Secret.Items)
+		}
+		if volume.Projected == nil {
+			continue
+		}
+		for j, source := range volume.Projected.Sources {
+			if source.Secret != nil {
+				add(source.Secret.Name, fmt.Sprintf("%s/volumes/%d/projected/sources/%d/secret", root, i, j), "name", source.Secret.Items)
+			}
+		}
+	}
+	return found
+}
+
+// A client is an object that runs pods now, or can start them later.
+type client struct {
+	*object
+	root       *object // its topmost controller among the built-in kinds, or itself
+	references []reference
+}
+
+func (c client) reads(secret string) bool {
+	return slices.ContainsFunc(c.references, func(r reference) bool { return r.secret == secret })
+}
+
+// keepsNoLogin reports whether the pods have the annotation for which switch ignores them.
+func (c client) keepsNoLogin(secret string) bool {
+	path := strings.TrimSuffix(podSpecPaths[c.GetKind()], "spec") + "metadata/annotations"
+	declared := text(c.object, append(strings.Split(path, "/")[1:], "mintlog.github.io/keeps-no-login")...)
+	return slices.Contains(strings.Split(strings.ReplaceAll(declared, " ", ""), ","), secret)
+}
+
+func describe(o *object) string { return strings.ToLower(o.GetKind()) + "/" + o.GetName() }
+
+// findClients omits what has ended, a Deployment's earlier revisions, and the database's own pods and Jobs.
+func findClients(objects []*object, database types.UID) ([]client, error) {
+	byUID := map[types.UID]*object{}
+	for _, o := range objects {
+		byUID[o.GetUID()] = o
+	}
+	var clients []client
+	for _, o := range objects {
+		path, hasPods := podSpecPaths[o.GetKind()]
+		if !hasPods {
+			continue
+		}
+		root, owner := o, metav1.GetControllerOf(o)
+		for depth := 0; owner != nil && byUID[owner.UID] != nil && depth < 2; depth++ {
+			root = byUID[owner.UID]
+			owner = metav1.GetControllerOf(root)
+		}
+		ofDatabase := owner != nil && owner.UID == database
+		oldRevision := o.GetKind() == "ReplicaSet" && root.GetKind() == "Deployment" && number(o, "spec", "replicas") == 0
+		if ofDatabase || oldRevision || hasEnded(o) {
+			continue
+		}
+		var spec corev1.PodSpec
+		fields, _, _ := unstructured.NestedFieldNoCopy(o.Object, strings.Split(path, "/")[1:]...)
+		if err := convert(fields, &spec); err != nil {
+			return nil, fmt.Errorf("reading %s: %w", describe(o), err)
+		}
+		clients = append(clients, client{o, root, references(&spec, path)})
+	}
+	slices.SortFunc(clients, func(a, b client) int { return strings.Compare(describe(a.object), describe(b.object)) })
+	return clients, nil
+}
+
+func hasEnded(o *object) bool {
+	switch o.GetKind() {
+	case "Pod":
+		return slices.Contains([]string{"Succeeded", "Failed"}, text(o, "status", "phase"))
+	case "Job":
+		return condition(o, "Complete")["status"] == "True" || condition(o, "Failed")["status"] == "True"
+	}
+	return false
+}
+
+func condition(o *object, name string) map[string]any {
+	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
+	for _, c := range conditions {
+		if fields, _ := c.(map[string]any); fields["type"] == name {
+			return fields
+		}
+	}
+	return nil
+}
+
+func isRestartable(o *object) bool {
+	return slices.Contains([]string{"Deployment", "StatefulSet", "DaemonSet"}, o.GetKind())
+}
+
+// whyImmovable returns why a change to the pod template would not reach every pod, or "".
+func whyImmovable(o *object) string {
+	switch owner := metav1.GetControllerOf(o); {
+	case owner != nil:
+		return fmt.Sprintf("it is controlled by the %s %s", owner.Kind, owner.Name)
+	case !isRestartable(o) && o.GetKind() != "CronJob":
+		return "it cannot be updated: delete it, or wait until it ends"
+	case isSet(o, "spec", "paused"):
+		return "it is paused"
+	case text(o, "spec", "updateStrategy", "type") == "OnDelete", number(o, "spec", "updateStrategy", "rollingUpdate", "partition") > 0:
+		return "it must use the RollingUpdate strategy without a partition"
+	}
+	return ""
+}
+
+// repoint returns the patch that moves a client between Secrets, and the reasons why it would then fail to log in.
+func (c client) repoint(from, to string, keys keyMap) (patch []operation, problems []string) {
+	read := map[string][]string{} // the new keys, by container
+	for _, r := range c.references {
+		if r.secret != from && r.secret != to {
+			continue
+		}
+		var newKeys []string
+		if r.secret == to {
+			newKeys = slices.Collect(maps.Values(r.keys))
+		} else {
+			patch = append(patch, replace(r.namePath, from, to)...)
+			for _, path := range slices.Sorted(maps.Keys(r.keys)) {
+				old := r.keys[path]
+				newKeys = append(newKeys, keys[old])
+				if keys[old] == "" {
+					problems = append(problems, fmt.Sprintf("a rotation cannot write the key %q: use username and password, or uri", old))
+				} else if keys[old] != old {
+					patch = append(patch, replace(path, old, keys[old])...)
+				}
+			}
+		}
+		if len(r.keys) == 0 {
+			newKeys = []string{usernameKey, passwordKey}
+			if lost := keys.notKept(); r.secret == from && len(lost) > 0 {
+				problems = append(problems, fmt.Sprintf("it reads every key, and secret/%s will not have %s: name the keys that it needs", to, strings.Join(lost, ", ")))
+			}
+		}
+		for _, container := range r.readers {
+			read[container] = append(read[container], newKeys...)
+		}
+	}
+	for _, container := range slices.Sorted(maps.Keys(read)) {
+		if slices.Contains(read[container], usernameKey) != slices.Contains(read[container], passwordKey) {
+			problems = append(problems, fmt.Sprintf("the container %s must read both username and password, because both change", container))
+		}
+	}
+	return patch, slices.Compact(problems)
+}
+
+// pendingRollout returns why a workload's pods are not all updated and available, or "".
+func pendingRollout(o *object) string {
+	desired, updated, available := number(o, "spec", "replicas"), number(o, "status", "updatedReplicas"), number(o, "status", "availableReplicas")
+	if o.GetKind() == "DaemonSet" {
+		desired, updated, available = number(o, "status", "desiredNumberScheduled"), number(o, "status", "updatedNumberScheduled"), number(o, "status", "numberAvailable")
+	}
+	switch {
+	case number(o, "status", "observedGeneration") < o.GetGeneration():
+		return "the rollout has not started"
+	case updated < desired, available < desired:
+		return fmt.Sprintf("the rollout is incomplete (%d desired, %d updated, %d available)", desired, updated, available)
+	}
+	return ""
+}
+
+// podReading returns a pod of the workload that reads the Secret, or nil.
+func podReading(clients []client, workload *object, secret string) *object {
+	for _, c := range clients {
+		if c.GetKind() == "Pod" && c.root.GetUID() == workload.GetUID() && c.reads(secret) {
+			return c.object
+		}
+	}
+	return nil
+}

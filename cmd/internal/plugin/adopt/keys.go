@@ -1,0 +1,90 @@
+package adopt
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+const (
+	usernameKey = corev1.BasicAuthUsernameKey
+	passwordKey = corev1.BasicAuthPasswordKey
+	uriKey      = "uri"
+)
+
+// addressKeys do not depend on the login, so they are copied once.
+var addressKeys = []string{"dbname", "host", "port"}
+
+// A keyMap maps each key of the owner's Secret to its replacement in the new Secret, or to "" if there is none.
+type keyMap map[string]string
+
+// mapKeys also returns the URI for switch to complete, or nil.
+func mapKeys(source, target *corev1.Secret) (keyMap, *url.URL) {
+	uri := withoutLogin(source)
+	if holdsLogin(target) && target.Data[uriKey] == nil { // an earlier switch without --uri
+		uri = nil
+	}
+	keys := keyMap{}
+	for key := range source.Data {
+		switch {
+		case key == usernameKey, key == passwordKey, slices.Contains(addressKeys, key):
+			keys[key] = key
+		case key == "user":
+			keys[key] = usernameKey
+		case uri != nil && (key == uriKey || key == "fqdn-uri"): // both name the same Service
+			keys[key] = uriKey
+		default:
+			keys[key] = ""
+		}
+	}
+	return keys, uri
+}
+
+// withoutLogin returns the Secret's URI without its user information, or nil if the login may be anywhere else in it.
+func withoutLogin(source *corev1.Secret) *url.URL {
+	uri, err := url.Parse(string(source.Data[uriKey]))
+	if err != nil || uri.User == nil || uri.Hostname() == "" {
+		return nil
+	}
+	if query := uri.Query(); query.Has("user") || query.Has("password") || query.Has("sslpassword") {
+		return nil
+	}
+	uri.User = nil
+	return uri
+}
+
+// notKept returns the keys that the new Secret does not have under the same name.
+func (m keyMap) notKept() (keys []string) {
+	for old, replacement := range m {
+		if old != replacement {
+			keys = append(keys, old)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+func holdsLogin(secret *corev1.Secret) bool {
+	return secret != nil && len(secret.Data[passwordKey]) > 0
+}
+
+var recordedCredential = regexp.MustCompile(`"credential":"([^"]+)"`)
+
+// isForeign reports whether the target Secret exists for another purpose.
+func isForeign(target, source *corev1.Secret, credentials [2]string) bool {
+	if target == nil {
+		return false
+	}
+	if record := target.Annotations["mintlog.github.io/switch"]; record != "" {
+		named := recordedCredential.FindAllStringSubmatch(record, -1)
+		return len(named) == 0 || slices.ContainsFunc(named, func(match []string) bool { return !slices.Contains(credentials[:], match[1]) })
+	}
+	for key, value := range target.Data {
+		if !slices.Contains(addressKeys, key) || string(value) != string(source.Data[key]) {
+			return true
+		}
+	}
+	return false
+}

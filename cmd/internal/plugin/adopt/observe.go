@@ -1,0 +1,196 @@
+package adopt
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/streaming/pkg/httpstream"
+
+	"github.com/mintlog/mintlog/mint/enrolment"
+)
+
+var resources = map[string]schema.GroupVersionResource{
+	"Pod":                   {Version: "v1", Resource: "pods"},
+	"PodTemplate":           {Version: "v1", Resource: "podtemplates"},
+	"ReplicationController": {Version: "v1", Resource: "replicationcontrollers"},
+	"Secret":                {Version: "v1", Resource: "secrets"},
+	"ServiceAccount":        {Version: "v1", Resource: "serviceaccounts"},
+	"Deployment":            {Group: "apps", Version: "v1", Resource: "deployments"},
+	"StatefulSet":           {Group: "apps", Version: "v1", Resource: "statefulsets"},
+	"DaemonSet":             {Group: "apps", Version: "v1", Resource: "daemonsets"},
+	"ReplicaSet":            {Group: "apps", Version: "v1", Resource: "replicasets"},
+	"Job":                   {Group: "batch", Version: "v1", Resource: "jobs"},
+	"CronJob":               {Group: "batch", Version: "v1", Resource: "cronjobs"},
+	"Role":                  {Group: rbacv1.GroupName, Version: "v1", Resource: "roles"},
+	"RoleBinding":           {Group: rbacv1.GroupName, Version: "v1", Resource: "rolebindings"},
+	"Cluster":               {Group: "postgresql.cnpg.io", Version: "v1", Resource: "clusters"},
+	"AccountSet":            {Group: "mintlog.github.io", Version: "v1alpha1", Resource: "accountsets"},
+	"ApplicationDefinition": {Group: "cozystack.io", Version: "v1alpha1", Resource: "applicationdefinitions"},
+}
+
+// An Adopter acts with the caller's identity.
+type Adopter struct {
+	Request
+	Progress func(line string)
+
+	config  *rest.Config
+	typed   kubernetes.Interface
+	dynamic dynamic.Interface
+}
+
+// New makes no requests.
+func New(config *rest.Config, r Request, progress func(string)) (a *Adopter, err error) {
+	a = &Adopter{Request: r, Progress: progress, config: config}
+	if a.typed, err = kubernetes.NewForConfig(config); err != nil {
+		return nil, err
+	}
+	a.dynamic, err = dynamic.NewForConfig(config)
+	return a, err
+}
+
+func (a *Adopter) resource(kind string) dynamic.ResourceInterface {
+	return a.dynamic.Resource(resources[kind]).Namespace(a.Namespace)
+}
+
+func (a *Adopter) list(ctx context.Context, namespace string, kinds ...string) (objects []*object, err error) {
+	for _, kind := range kinds {
+		list, err := a.dynamic.Resource(resources[kind]).Namespace(namespace).List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return nil, fmt.Errorf("listing %s: %w", resources[kind].GroupResource(), err)
+		}
+		for i := range list.Items {
+			objects = append(objects, &list.Items[i])
+		}
+	}
+	return objects, nil
+}
+
+// Plan reads the cluster and the database, and changes nothing.
+func (a *Adopter) Plan(ctx context.Context) (*Plan, error) {
+	s, err := a.observe(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return NewPlan(a.Request, s)
+}
+
+func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
+	s = &State{}
+	if s.cluster, err = a.resource("Cluster").Get(ctx, a.Cluster, metav1.GetOptions{}); err != nil {
+		return nil, fmt.Errorf("reading the CloudNativePG Cluster %s: %w", a.Cluster, err)
+	}
+	c, err := readCluster(s.cluster)
+	if err != nil {
+		return nil, err
+	}
+	secrets := a.typed.CoreV1().Secrets(a.Namespace)
+	if s.source, err = secrets.Get(ctx, c.ownerSecret, metav1.GetOptions{}); err != nil {
+		return nil, fmt.Errorf("reading the owner's Secret: %w", err)
+	}
+	if s.target, err = secrets.Get(ctx, a.Secret, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+		s.target = nil
+	} else if err != nil {
+		return nil, err
+	}
+	if s.installation, err = a.readInstallation(ctx); err != nil {
+		return nil, err
+	}
+	kinds := []string{ // each before its controllers, so that none of them is missed
+		"Pod", "Job", "ReplicaSet", "ReplicationController", "PodTemplate", "CronJob", "Deployment", "StatefulSet", "DaemonSet",
+		"AccountSet", "ServiceAccount", "Role", "RoleBinding",
+	}
+	if s.objects, err = a.list(ctx, a.Namespace, kinds...); err != nil {
+		return nil, err
+	}
+	s.roles, err = a.readRoles(ctx)
+	return s, err
+}
+
+func (a *Adopter) readInstallation(ctx context.Context) (i installation, err error) {
+	if i.identities, err = enrolment.Find(ctx, a.typed); err != nil {
+		return i, err
+	}
+	definitions, err := a.list(ctx, metav1.NamespaceNone, "ApplicationDefinition")
+	if err != nil && !apierrors.IsNotFound(err) {
+		return i, err
+	}
+	i.servesPostgres = slices.ContainsFunc(definitions, func(d *object) bool { return text(d, "spec", "application", "kind") == "Postgres" })
+	components, err := a.list(ctx, i.identities.Namespace, "StatefulSet", "Deployment")
+	if err != nil {
+		return i, err
+	}
+	for _, o := range components {
+		var workload struct {
+			Spec struct{ Template corev1.PodTemplateSpec }
+		}
+		if err := convert(o.Object, &workload); err != nil {
+			return i, err
+		}
+		if i.pod = workload.Spec.Template.Spec; i.pod.ServiceAccountName == i.identities.Mint {
+			return i, nil
+		}
+	}
+	return i, fmt.Errorf("cannot find mintlog's image: no workload in %s runs as %s", i.identities.Namespace, i.identities.Mint)
+}
+
+func (a *Adopter) readRoles(ctx context.Context) (roles map[string]databaseRole, err error) {
+	out, err := a.psql(ctx, rolesQuery)
+	if err != nil {
+		return nil, err
+	}
+	return roles, json.Unmarshal(out, &roles)
+}
+
+// psql runs statements on the primary as the superuser, in one transaction.
+func (a *Adopter) psql(ctx context.Context, sql string) ([]byte, error) {
+	o, err := a.resource("Cluster").Get(ctx, a.Cluster, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	primary := text(o, "status", "currentPrimary")
+	if primary == "" {
+		return nil, errors.New("the Cluster has no primary")
+	}
+	// The statements go through standard input, because the audit log records the command. They may contain the owner's settings.
+	command := []string{"psql", "-XAtq1", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse", "-d", "dbname=postgres options=-csearch_path=pg_catalog", "-f", "-"}
+	address := a.typed.CoreV1().RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(primary).SubResource("exec").
+		VersionedParams(&corev1.PodExecOptions{Container: "postgres", Command: command, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
+	websocket, err := remotecommand.NewWebSocketExecutor(a.config, http.MethodGet, address.String())
+	if err != nil {
+		return nil, err
+	}
+	spdy, err := remotecommand.NewSPDYExecutor(a.config, http.MethodPost, address)
+	if err != nil {
+		return nil, err
+	}
+	executor, err := remotecommand.NewFallbackExecutor(websocket, spdy, func(err error) bool {
+		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
+	})
+	if err != nil {
+		return nil, err
+	}
+	var stdout, stderr bytes.Buffer
+	if err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: strings.NewReader(sql), Stdout: &stdout, Stderr: &stderr}); err != nil {
+		if ctx.Err() != nil { // the streams may still be written
+			return nil, ctx.Err()
+		}
+		return nil, fmt.Errorf("running psql in pod/%s: %w %s", primary, err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return stdout.Bytes(), nil
+}

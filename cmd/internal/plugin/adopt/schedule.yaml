@@ -1,0 +1,56 @@
+apiVersion: v1
+kind: ServiceAccount
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+rules:
+  - {apiGroups: [credentials.cozystack.io], resources: [credentials], resourceNames: {{json .Credentials}}, verbs: [get]}
+  - {apiGroups: [credentials.cozystack.io], resources: [credentials/mint, credentials/revoke], resourceNames: {{json .Credentials}}, verbs: [create]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{json .Secret}}], verbs: [get, update]}
+{{- range $resource, $names := .Workloads}}
+  - {apiGroups: [apps], resources: [{{$resource}}], resourceNames: {{json $names}}, verbs: [get, patch]}
+{{- end}}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{json .Name}}}
+subjects: [{kind: ServiceAccount, name: {{json .Name}}}]
+---
+apiVersion: batch/v1
+kind: CronJob
+spec:
+  schedule: {{json .Schedule}}
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      activeDeadlineSeconds: 7200
+      podFailurePolicy:
+        rules:
+          - {action: FailJob, onExitCodes: {containerName: switch, operator: In, values: [2, 3, 4]}}
+      template:
+        metadata:
+          labels: {policy.cozystack.io/allow-to-apiserver: "true"}
+        spec:
+          serviceAccountName: {{json .Name}}
+          restartPolicy: Never
+          securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+{{- with .PullSecrets}}
+          imagePullSecrets: {{json .}}
+{{- end}}
+          containers:
+            - name: switch
+              image: {{json .Image}}
+              command: [/kubectl-credentials]
+              args: {{json .Arguments}}
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- with .CASecret}}
+              volumeMounts: [{name: ca, mountPath: /ca}]
+          volumes:
+            - {name: ca, secret: {secretName: {{json .}}, items: [{key: ca.crt, path: ca.crt}]}}
+{{- end}}

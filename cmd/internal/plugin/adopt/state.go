@@ -1,0 +1,137 @@
+// Package adopt moves the clients of a CloudNativePG Cluster from its owner's login to scheduled rotation.
+//
+// It stores no progress. Observe reads a State, NewPlan derives the remaining steps from it without any request, and Apply
+// takes them in order. The owner's login keeps working throughout, so a run can stop after any step.
+package adopt
+
+import (
+	"cmp"
+	"encoding/json"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/mintlog/mintlog/mint/enrolment"
+)
+
+// A Request is what the user asked for.
+type Request struct {
+	Namespace, Cluster string
+	Secret             string    // the Secret that clients move to
+	Logins             [2]string // PostgreSQL roles
+	Every              string    // the value of switch --if-older
+	Prepare            bool      // stop once Secret holds a login
+	DisableOldLogin    bool
+}
+
+func (r Request) credentials() [2]string {
+	return [2]string{r.Cluster + "." + r.Logins[0], r.Cluster + "." + r.Logins[1]}
+}
+
+func (r Request) scheduleName() string { return r.Cluster + "-rotation" }
+
+type object = unstructured.Unstructured
+
+// A State is everything that a plan depends on.
+type State struct {
+	cluster      *object
+	objects      []*object // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
+	source       *corev1.Secret
+	target       *corev1.Secret // nil if it does not exist
+	roles        map[string]databaseRole
+	installation installation
+}
+
+type installation struct {
+	identities     enrolment.Identities
+	pod            corev1.PodSpec // of the mint server
+	servesPostgres bool
+}
+
+func (s *State) find(kind, name string) *object {
+	for _, o := range s.objects {
+		if o.GetKind() == kind && o.GetName() == name {
+			return o
+		}
+	}
+	return nil
+}
+
+// cluster has the fields of a CloudNativePG Cluster that adoption needs.
+type cluster struct {
+	Spec struct {
+		Bootstrap struct {
+			Recovery   bootstrap
+			BaseBackup bootstrap `json:"pg_basebackup"`
+			InitDB     bootstrap
+		}
+		Managed    *struct{ Roles []managedRole }
+		PostgreSQL struct {
+			HBA []string `json:"pg_hba"`
+		}
+		Certificates struct{ ServerTLSSecret string }
+	}
+	Status struct {
+		CurrentPrimary, WriteService string
+		Certificates                 struct{ ServerCASecret string }
+	}
+
+	owner, database, ownerSecret string
+}
+
+type bootstrap struct {
+	Database, Owner string
+	Secret          struct{ Name string }
+}
+
+type managedRole struct {
+	Name, Ensure   string
+	Login          bool
+	Inherit        *bool
+	InRoles        []string
+	PasswordSecret struct{ Name string }
+}
+
+func readCluster(o *object) (c cluster, err error) {
+	err = convert(o.Object, &c)
+	b := c.Spec.Bootstrap
+	c.owner = cmp.Or(b.Recovery.Owner, b.BaseBackup.Owner, b.InitDB.Owner)
+	c.database = cmp.Or(b.Recovery.Database, b.BaseBackup.Database, b.InitDB.Database)
+	c.ownerSecret = cmp.Or(b.Recovery.Secret.Name, b.BaseBackup.Secret.Name, b.InitDB.Secret.Name, o.GetName()+"-app")
+	return c, err
+}
+
+// managedRole returns an entry of spec.managed.roles and its index, or -1.
+func (c cluster) managedRole(name string) (managedRole, int) {
+	if c.Spec.Managed != nil {
+		for i, role := range c.Spec.Managed.Roles {
+			if role.Name == name {
+				return role, i
+			}
+		}
+	}
+	return managedRole{}, -1
+}
+
+func convert(from, to any) error {
+	text, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, to)
+}
+
+func text(o *object, path ...string) string {
+	value, _, _ := unstructured.NestedString(o.Object, path...)
+	return value
+}
+
+func number(o *object, path ...string) int64 {
+	value, _, _ := unstructured.NestedInt64(o.Object, path...)
+	return value
+}
+
+func isSet(o *object, path ...string) bool {
+	value, _, _ := unstructured.NestedBool(o.Object, path...)
+	return value
+}

@@ -1,0 +1,31 @@
+package plugin
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestAdoptArguments(t *testing.T) {
+	for line, want := range map[string]string{
+		"orders --every 30d":                               "cluster/NAME",
+		"cluster/a cluster/b --every 30d":                  "cluster/NAME",
+		"cluster/orders":                                   "--every is required",
+		"cluster/orders --every 30":                        "--every must be",
+		"cluster/orders --every 5m":                        "--every must be",
+		"cluster/orders --every 30d --disable-old-login":   "separate step",
+		"cluster/orders --every 30d --logins a,a":          "--logins must be",
+		"cluster/orders --every 30d --logins a":            "--logins must be",
+		"cluster/orders --every 30d --logins a,B":          "--logins must be",
+		"cluster/orders --every 30d --to-secret a.account": "--to-secret must be",
+		"cluster/orders --every 30d -o yaml":               "requires --dry-run",
+		"cluster/orders --every 30d --dry-run=client":      "--dry-run must be",
+	} {
+		t.Run(line, func(t *testing.T) {
+			result := newServer(t).command(t, strings.Fields("adopt "+line)...)
+			assert.Equal(t, exitUsage, result.code)
+			assert.Contains(t, result.err, want)
+		})
+	}
+}
