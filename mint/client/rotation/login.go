@@ -86,7 +86,16 @@ func (s *switcher) revoke(ctx context.Context, seen *observation, i int) error {
 		return fmt.Errorf("revoking %s: %w", c.Name, err)
 	}
 	s.confirmed[i] = planner.Password{Credential: c.Name, Username: c.Spec.Username, ID: status.ID, Revision: status.Revision}
-	return s.await(ctx, s.confirmed[i], func(*v1alpha1.Credential, v1alpha1.Operation) (string, error) { return "", nil })
+	reported := false
+	err = s.await(ctx, s.confirmed[i], func(revoked *v1alpha1.Credential, _ v1alpha1.Operation) (string, error) {
+		reported = reportsStatus(revoked)
+		return "", nil
+	})
+	if err != nil || reported || c.Name != s.Leaked {
+		return err
+	}
+	s.warn("the engine does not report whether it has applied the revoke of " + c.Name + ", and the leaked password works until it has")
+	return s.settle(ctx)
 }
 
 // appliedOrUnknown is client.Applied for engines that may not report their state.
@@ -133,6 +142,10 @@ func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) err
 		}
 		s.report("Logged in with the new password.")
 	}
+	return s.settle(ctx)
+}
+
+func (s *switcher) settle(ctx context.Context) error {
 	if s.Settle > 0 {
 		select {
 		case <-time.After(s.Settle):

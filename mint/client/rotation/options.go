@@ -51,7 +51,8 @@ type Options struct {
 	Idle string
 	// IfOlder skips the switch while the password in the Secret is current and younger than this. All checks still run.
 	IfOlder time.Duration
-	// Settle is an additional delay between the mint and the update of the Secret.
+	// Settle is an additional delay between the mint and the update of the Secret. It also follows the revoke of Leaked, if
+	// the engine does not report its state.
 	Settle time.Duration
 	// LoginCheck, if set, is called before any change and prepares a check of a login's password.
 	LoginCheck func(v1alpha1.CredentialSpec) (LoginFunc, error)

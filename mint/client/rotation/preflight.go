@@ -43,9 +43,7 @@ func (s *switcher) preflight(ctx context.Context, seen *observation, plan *plann
 	if seen.PodsUnknown {
 		s.reportOnce("Warning: cannot check which pods use secret/%s without permission to list pods.", s.Secret)
 	}
-	for _, warning := range plan.Warnings {
-		s.reportOnce("Warning: %s.", warning)
-	}
+	s.warn(plan.Warnings...)
 	if !plan.NotDue {
 		s.reportOnce("Checked permissions; %s.", plan.Summary)
 	}
@@ -90,8 +88,13 @@ func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credenti
 	limited, cancel := context.WithTimeout(ctx, storedLoginTimeout)
 	defer cancel()
 	err = login(limited, string(stored))
-	if unfinished, ok := errors.AsType[*client.WaitError](err); ok && ctx.Err() == nil {
-		return fmt.Errorf("cannot log in as %s with the password in secret/%s: %s", held.Name, s.Secret, unfinished.Pending)
+	const failed = "cannot log in as %s with the password in secret/%s: %v"
+	switch unfinished, ok := errors.AsType[*client.WaitError](err); {
+	case ctx.Err() != nil:
+	case ok:
+		return fmt.Errorf(failed, held.Name, s.Secret, unfinished.Pending)
+	case client.IsTransient(err): // not wrapped, because the run would take it for an outage of the API and retry
+		return fmt.Errorf(failed, held.Name, s.Secret, err)
 	}
 	return err
 }

@@ -91,6 +91,12 @@ func (s *switcher) reportOnce(format string, args ...any) {
 	}
 }
 
+func (s *switcher) warn(warnings ...string) {
+	for _, warning := range warnings {
+		s.reportOnce("Warning: %s.", warning)
+	}
+}
+
 // advance observes until the planner has a step other than waiting, and takes it.
 func (s *switcher) advance(ctx context.Context) (done bool, err error) {
 	failures := 0
@@ -170,6 +176,7 @@ func errorOf(p *planner.Problem) error {
 
 // take sends the requests of a step.
 func (s *switcher) take(ctx context.Context, seen *observation, step *planner.Step) (err error) {
+	s.warn(step.Warnings...)
 	switch step.Action {
 	case planner.Write, planner.Mint:
 		err = s.writeTarget(ctx, seen.secret, step.Record, step.Rollback, nil)

@@ -87,7 +87,7 @@ func (s *situation) missedRestart() bool {
 }
 
 // laggard returns the workload to restart or to wait for, and the reason to wait. Workloads take turns, so that a bad
-// login stops at the first. One that only lacks room for its new pods gives up its turn.
+// login stops at the first.
 func (s *situation) laggard() (lagging *Workload, reason string) {
 	for i := range s.Observation.Workloads {
 		w := &s.Observation.Workloads[i]
@@ -97,30 +97,41 @@ func (s *situation) laggard() (lagging *Workload, reason string) {
 		if w.Token != s.Target.Token() {
 			return w, ""
 		}
-		oldPod, unscheduled := "", false
-		for _, p := range s.Pods {
-			switch {
-			case p.Owner != w.Name:
-			case p.Unscheduled:
-				unscheduled = true
-			case s.Leaked != "" && s.keptRestoredLogin(&p):
-			case p.Token != w.Token:
-				oldPod = p.Name
-			}
-		}
-		switch {
-		case oldPod != "" && w.Rollout == "":
-			return w, fmt.Sprintf("the old pod %s is still running", oldPod)
-		case oldPod != "":
-			return w, w.Rollout
-		case w.Rollout == "", s.Leaked != "": // a leaked login is revoked as soon as no pod needs it
-		case !unscheduled:
-			return w, w.Rollout
+		switch pending, yields := s.rollout(w); {
+		case pending == "":
+		case !yields:
+			return w, pending
 		case lagging == nil:
-			lagging, reason = w, w.Rollout
+			lagging, reason = w, pending
 		}
 	}
 	return lagging, reason
+}
+
+// rollout returns why the run must wait for a restarted workload, or "". The workload yields its turn if it only lacks room
+// for its new pods, or if it would keep the others on a leaked login.
+func (s *situation) rollout(w *Workload) (pending string, yields bool) {
+	oldPod, keptPod, unscheduled := "", "", false
+	for _, p := range s.Pods {
+		switch {
+		case p.Owner != w.Name:
+		case p.Unscheduled:
+			unscheduled = true
+		case s.keptRestoredLogin(&p):
+			keptPod = p.Name
+		case p.Token != w.Token:
+			oldPod = p.Name
+		}
+	}
+	leaked := s.Leaked != ""
+	stuckAbort := keptPod != "" && (unscheduled || w.Failed) // what stopped the switch must not stop its abort
+	if oldPod == "" && (leaked || stuckAbort) {
+		return "", true
+	}
+	if oldPod = cmp.Or(oldPod, keptPod); oldPod != "" {
+		return cmp.Or(w.Rollout, "the old pod "+oldPod+" is still running"), leaked
+	}
+	return w.Rollout, unscheduled
 }
 
 // keptRestoredLogin reports whether a pod never left the login that an abort has put back.
@@ -226,6 +237,16 @@ func (s *situation) checkLockedOut(plan *Plan) *Problem {
 	return problem
 }
 
+// warnOfLeftPods names the pods that may lose l because the run neither restarts them nor waits for them.
+func (s *situation) warnOfLeftPods(plan *Plan, l *Login) {
+	s.findClient(func(p *Pod) bool {
+		if !s.protected(p) && s.mayHold(p, l) {
+			s.warnUnprotected(plan, p, l)
+		}
+		return false
+	})
+}
+
 func (s *situation) warnUnprotected(plan *Plan, p *Pod, l *Login) {
 	switch {
 	case p.Declared:
@@ -246,8 +267,10 @@ func (s *situation) checkWorkloads(plan *Plan) *Problem {
 	undoing := plan.Restore || s.Target.Aborted
 	for _, w := range s.Observation.Workloads {
 		switch {
-		case !slices.Contains(s.workloads, w.Name):
+		case s.skipped(&w):
 			plan.warn("%s is paused or is not replaced by a rolling update: restart its pods yourself", w.Name)
+		case !slices.Contains(s.workloads, w.Name): // only the record of a reverted switch names it
+			continue
 		case w.Paused && undoing:
 			plan.warn("%s is paused, and the abort waits until you resume it", w.Name)
 		case w.Paused:

@@ -29,8 +29,7 @@ func (s *situation) derive() {
 	s.movable = s.unfinished && s.intact()
 	for _, w := range s.Observation.Workloads {
 		requested := s.auto() || slices.Contains(s.Restart, w.Name)
-		skipped := s.Leaked != "" && (w.Paused || w.Manual)
-		if requested && !skipped {
+		if requested && !s.skipped(&w) {
 			s.workloads = append(s.workloads, w.Name)
 		}
 	}
@@ -38,6 +37,9 @@ func (s *situation) derive() {
 		s.expected = s.identity()
 	}
 }
+
+// skipped reports whether the run goes on without a workload that it cannot roll.
+func (s *situation) skipped(w *Workload) bool { return s.Leaked != "" && (w.Paused || w.Manual) }
 
 func (s *situation) identity() identity {
 	t := &s.Target
@@ -90,6 +92,12 @@ func (s *situation) doubt() string {
 // proven reports whether a switch minted the password in the Secret, and it still works.
 func (s *situation) proven() bool {
 	return s.held != nil && s.intact() && s.Target.Digest != "" && s.doubt() == ""
+}
+
+// unrelated reports whether nothing connects the Secret to the logins or to a client.
+func (s *situation) unrelated() bool {
+	read := slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.Access != NoAccess })
+	return s.held == nil && !s.Target.Written() && !read
 }
 
 // young reports whether the password in the Secret is younger than IfOlder.

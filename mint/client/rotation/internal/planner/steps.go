@@ -41,6 +41,9 @@ func (s *situation) refuseMismatch() Step { return refuse(s.mismatch()) }
 
 // rotate begins a switch.
 func (s *situation) rotate() Step {
+	if s.Leaked != "" && s.unrelated() { // the revoke would lock out the clients of the intended Secret
+		return refuse(invalid("secret/%s holds neither login, and no pod reads it: check the Secret's name, or revoke %s directly", s.Secret, s.Leaked))
+	}
 	c, plan := s.choose(), &Plan{}
 	if problem := s.planSwitch(plan, c); problem != nil {
 		return refuse(problem)
@@ -133,12 +136,7 @@ func (s *situation) restore() Step {
 		s.planFollowUp(plan, &step.Record)
 	}
 	if s.Leaked != "" {
-		s.findClient(func(p *Pod) bool {
-			if !s.restarted(p) && s.mayHold(p, s.active) {
-				s.warnUnprotected(plan, p, s.active)
-			}
-			return false
-		})
+		s.warnOfLeftPods(plan, s.active)
 		plan.warn("secret/%s also held the password of %s: if the Secret itself has leaked, run again with --leaked %[2]s", s.Secret, previous.Credential)
 	}
 	s.expected, s.moving = identity{username: saved.Username, token: step.Record.Token()}, true
@@ -239,7 +237,9 @@ func (s *situation) commit() Step { return s.resume(Step{Action: Write, Record: 
 
 func (s *situation) revoke() Step {
 	s.revokedLeak = s.old.Credential == s.Leaked
-	return s.resume(Step{Action: Revoke, Login: s.index(s.old)})
+	var late Plan // pods may have started since the checks
+	s.warnOfLeftPods(&late, s.old)
+	return s.resume(Step{Action: Revoke, Login: s.index(s.old), Warnings: late.Warnings})
 }
 
 func (s *situation) awaitRevoke() Step {

@@ -106,6 +106,7 @@ type Step struct {
 	Login    int  // an index of Observation.Logins
 	Workload string
 	Report   []string // to print after the step; for Wait, the reason
+	Warnings []string // to print before the step, unless a plan has printed them
 	Problem  *Problem // for Stop; for Wait, what the reason names
 	Plan     *Plan    // set on the first step of a piece of work, whose permissions must be checked first
 	// Then is the run's memory once the step has succeeded. For Mint, that is once the claim is stored.
