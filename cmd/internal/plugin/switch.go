@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -169,7 +170,9 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 	hint := "Nothing was changed."
 	s.options.Namespace = c.namespace
 	s.options.Progress = func(line string) {
-		hint = "The switch is unfinished. Run the same command again to resume it."
+		if !strings.HasPrefix(line, "Waiting:") { // an outage can precede the first step
+			hint = "The switch is unfinished. Run the same command again to resume it."
+		}
 		fmt.Fprintln(t.err, printable.Escape(line))
 	}
 	c.config.UserAgent += cli.SwitchTarget + s.options.Secret
