@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,15 +84,23 @@ func (a *Adopter) Apply(ctx context.Context, p *Plan) (*Plan, error) {
 		}
 	}
 	after, err := a.Plan(ctx)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case len(after.Obstacles) > 0:
-		return nil, fmt.Errorf("the namespace changed during the run: %s", after.Obstacles[0])
-	case len(after.Steps) > 0:
-		return nil, fmt.Errorf("the namespace changed during the run, and this remains: %s", after.Steps[len(after.Steps)-1].Summary)
 	}
-	return after, nil
+	return after, after.checkFinished()
+}
+
+// checkFinished judges the plan that was made after a run.
+func (p *Plan) checkFinished() error {
+	if len(p.Obstacles) > 0 {
+		return fmt.Errorf("the namespace changed during the run: %s", p.Obstacles[0])
+	}
+	for _, step := range slices.Backward(p.Steps) {
+		if !step.recurs {
+			return fmt.Errorf("the namespace changed during the run, and this remains: %s", step.Summary)
+		}
+	}
+	return nil
 }
 
 func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,27 +23,28 @@ var podSpecPaths = map[string]string{
 // A reference is one use of a Secret in a pod spec.
 type reference struct {
 	secret   string
-	namePath string            // JSON pointer to the Secret's name
-	keys     map[string]string // by JSON pointer; empty if every key is read
-	readers  []string          // containers
+	namePath string              // JSON pointer to the Secret's name
+	keys     map[string]string   // by JSON pointer; empty if every key is read
+	readers  map[string][]string // the keys that each container sees; every key counts as loginKeys
 }
 
 func references(spec *corev1.PodSpec, root string) (found []reference) {
-	mounters := map[string][]string{}
+	type mount struct{ container, subPath string }
+	mounts := map[string][]mount{} // by volume
 	scan := func(path string, c corev1.Container) {
 		for i, env := range c.Env {
 			if env.ValueFrom != nil && env.ValueFrom.SecretKeyRef != nil {
 				from, at := env.ValueFrom.SecretKeyRef, fmt.Sprintf("%s/env/%d/valueFrom/secretKeyRef", path, i)
-				found = append(found, reference{from.Name, at + "/name", map[string]string{at + "/key": from.Key}, []string{c.Name}})
+				found = append(found, reference{from.Name, at + "/name", map[string]string{at + "/key": from.Key}, map[string][]string{c.Name: {from.Key}}})
 			}
 		}
 		for i, from := range c.EnvFrom {
 			if from.SecretRef != nil {
-				found = append(found, reference{from.SecretRef.Name, fmt.Sprintf("%s/envFrom/%d/secretRef/name", path, i), nil, []string{c.Name}})
+				found = append(found, reference{from.SecretRef.Name, fmt.Sprintf("%s/envFrom/%d/secretRef/name", path, i), nil, map[string][]string{c.Name: loginKeys}})
 			}
 		}
-		for _, mount := range c.VolumeMounts {
-			mounters[mount.Name] = append(mounters[mount.Name], c.Name)
+		for _, m := range c.VolumeMounts {
+			mounts[m.Name] = append(mounts[m.Name], mount{c.Name, m.SubPath})
 		}
 	}
 	for i, c := range spec.InitContainers {
@@ -60,7 +62,11 @@ func references(spec *corev1.PodSpec, root string) (found []reference) {
 			for j, item := range items {
 				keys[fmt.Sprintf("%s/items/%d/key", at, j)] = item.Key
 			}
-			found = append(found, reference{secret, at + "/" + nameField, keys, mounters[volume.Name]})
+			readers := map[string][]string{}
+			for _, m := range mounts[volume.Name] {
+				readers[m.container] = append(readers[m.container], mountedKeys(items, m.subPath)...)
+			}
+			found = append(found, reference{secret, at + "/" + nameField, keys, readers})
 		}
 		if volume.Secret != nil {
 			add(volume.Secret.SecretName, fmt.Sprintf("%s/volumes/%d/secret", root, i), "secretName", volume.Secret.Items)
@@ -77,11 +83,28 @@ func references(spec *corev1.PodSpec, root string) (found []reference) {
 	return found
 }
 
+// mountedKeys returns the keys that a mount of a Secret's volume shows.
+func mountedKeys(items []corev1.KeyToPath, subPath string) (keys []string) {
+	if len(items) == 0 && subPath == "" {
+		return loginKeys
+	}
+	if len(items) == 0 {
+		return []string{subPath}
+	}
+	for _, item := range items {
+		if subPath == "" || strings.HasPrefix(item.Path+"/", strings.TrimSuffix(subPath, "/")+"/") {
+			keys = append(keys, item.Key)
+		}
+	}
+	return keys
+}
+
 // A client is an object that runs pods now, or can start them later.
 type client struct {
 	*object
 	root       *object // its topmost controller among the built-in kinds, or itself
 	references []reference
+	containers []corev1.Container
 }
 
 func (c client) reads(secret string) bool {
@@ -124,7 +147,7 @@ func findClients(objects []*object, database types.UID) ([]client, error) {
 		if err := convert(fields, &spec); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", describe(o), err)
 		}
-		clients = append(clients, client{o, root, references(&spec, path)})
+		clients = append(clients, client{o, root, references(&spec, path), spec.Containers})
 	}
 	slices.SortFunc(clients, func(a, b client) int { return strings.Compare(describe(a.object), describe(b.object)) })
 	return clients, nil
@@ -170,35 +193,34 @@ func whyImmovable(o *object) string {
 }
 
 // repoint returns the patch that moves a client between Secrets, and the reasons why it would then fail to log in.
-func (c client) repoint(from, to string, keys keyMap) (patch []operation, problems []string) {
+func (c client) repoint(from, to string, keys keyMap, target *corev1.Secret) (patch []operation, problems []string) {
 	read := map[string][]string{} // the new keys, by container
 	for _, r := range c.references {
 		if r.secret != from && r.secret != to {
 			continue
 		}
-		var newKeys []string
-		if r.secret == to {
-			newKeys = slices.Collect(maps.Values(r.keys))
-		} else {
+		moves := r.secret == from
+		if moves {
 			patch = append(patch, replace(r.namePath, from, to)...)
-			for _, path := range slices.Sorted(maps.Keys(r.keys)) {
-				old := r.keys[path]
-				newKeys = append(newKeys, keys[old])
-				if keys[old] == "" {
-					problems = append(problems, fmt.Sprintf("a rotation cannot write the key %q: use username and password, or uri", old))
-				} else if keys[old] != old {
-					patch = append(patch, replace(path, old, keys[old])...)
-				}
+		}
+		for _, path := range slices.Sorted(maps.Keys(r.keys)) {
+			switch key := r.keys[path]; {
+			case keys[key] == key:
+			case moves && keys[key] == "":
+				problems = append(problems, fmt.Sprintf("a rotation cannot write the key %q: use username and password, or uri", key))
+			case moves:
+				patch = append(patch, replace(path, key, keys[key])...)
+			case target == nil || target.Data[key] == nil:
+				problems = append(problems, fmt.Sprintf("secret/%s will not have the key %q: use username and password, or uri", to, key))
 			}
 		}
-		if len(r.keys) == 0 {
-			newKeys = []string{usernameKey, passwordKey}
-			if lost := keys.notKept(); r.secret == from && len(lost) > 0 {
-				problems = append(problems, fmt.Sprintf("it reads every key, and secret/%s will not have %s: name the keys that it needs", to, strings.Join(lost, ", ")))
-			}
+		if lost := keys.notKept(); moves && len(r.keys) == 0 && len(lost) > 0 {
+			problems = append(problems, fmt.Sprintf("it reads every key, and secret/%s will not have %s: name the keys that it needs", to, strings.Join(lost, ", ")))
 		}
-		for _, container := range r.readers {
-			read[container] = append(read[container], newKeys...)
+		for container, seen := range r.readers {
+			for _, key := range seen {
+				read[container] = append(read[container], cmp.Or(keys[key], key))
+			}
 		}
 	}
 	for _, container := range slices.Sorted(maps.Keys(read)) {

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -14,6 +15,8 @@ const (
 	uriKey      = "uri"
 )
 
+var loginKeys = []string{usernameKey, passwordKey}
+
 // addressKeys do not depend on the login, so they are copied once.
 var addressKeys = []string{"dbname", "host", "port"}
 
@@ -23,8 +26,8 @@ type keyMap map[string]string
 // mapKeys also returns the URI for switch to complete, or nil.
 func mapKeys(source, target *corev1.Secret) (keyMap, *url.URL) {
 	uri := withoutLogin(source)
-	if holdsLogin(target) && target.Data[uriKey] == nil { // an earlier switch without --uri
-		uri = nil
+	if holdsLogin(target) { // an earlier switch may have written another URI, or none
+		uri = withoutLogin(target)
 	}
 	keys := keyMap{}
 	for key := range source.Data {
@@ -42,16 +45,20 @@ func mapKeys(source, target *corev1.Secret) (keyMap, *url.URL) {
 	return keys, uri
 }
 
+var loginParameter = regexp.MustCompile(`(?i)(user|username|password)=`)
+
 // withoutLogin returns the Secret's URI without its user information, or nil if the login may be anywhere else in it.
 func withoutLogin(source *corev1.Secret) *url.URL {
 	uri, err := url.Parse(string(source.Data[uriKey]))
 	if err != nil || uri.User == nil || uri.Hostname() == "" {
 		return nil
 	}
-	if query := uri.Query(); query.Has("user") || query.Has("password") || query.Has("sslpassword") {
+	uri.User = nil
+	query, err := url.QueryUnescape(uri.RawQuery)
+	splitPassword := strings.Contains(uri.String(), "@") // it had a delimiter that was not escaped
+	if err != nil || splitPassword || loginParameter.MatchString(query) {
 		return nil
 	}
-	uri.User = nil
 	return uri
 }
 

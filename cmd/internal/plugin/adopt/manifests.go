@@ -28,7 +28,7 @@ func (p *Plan) Manifests() (string, error) {
 				documents = append(documents, step.object.Object)
 			}
 		case patch:
-			operations, err := yaml.Marshal(step.operations)
+			operations, err := yaml.Marshal(guarded(step.operations))
 			if err != nil {
 				return "", err
 			}
@@ -49,6 +49,17 @@ func (p *Plan) Manifests() (string, error) {
 		fmt.Fprintf(&out, "---\n%s", manifest)
 	}
 	return out.String(), nil
+}
+
+// guarded makes a patch fail if a field that it adds appears in Git later. Kustomize would replace that field silently.
+func guarded(operations []operation) (all []operation) {
+	for _, o := range operations {
+		if o.Op == "add" && !strings.HasSuffix(o.Path, "/-") {
+			all = append(all, operation{"test", o.Path, nil})
+		}
+		all = append(all, o)
+	}
+	return all
 }
 
 func (p *Plan) grantObjects() (objects []any, err error) {

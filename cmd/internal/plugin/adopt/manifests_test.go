@@ -45,3 +45,17 @@ func TestManifestsWithKustomize(t *testing.T) {
 	assert.NotContains(t, string(w.json(web.Object)), "orders-app")
 	assert.Empty(t, w.plan().Steps)
 }
+
+// A patch stays in Git, and is applied again to every later version of its object.
+func TestManifestsKeepLaterRoles(t *testing.T) {
+	w := newWorld(t)
+	manifests, err := w.plan().Manifests()
+	require.NoError(t, err)
+	w.merge(w.cluster, "{spec: {managed: {roles: [{name: auditor}]}}}")
+	repository := filesys.MakeFsInMemory()
+	require.NoError(t, repository.WriteFile("/kustomization.yaml", []byte("resources: [cluster.yaml]\ncomponents: [adopt]")))
+	require.NoError(t, repository.WriteFile("/cluster.yaml", w.json(w.cluster.Object)))
+	require.NoError(t, repository.WriteFile("/adopt/kustomization.yaml", []byte(manifests[strings.LastIndex(manifests, "---\n"):])))
+	_, err = krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(repository, "/")
+	assert.ErrorContains(t, err, "testing value /spec/managed failed")
+}

@@ -36,6 +36,7 @@ type Step struct {
 	object     *object
 	operations []operation
 	sql        string
+	recurs     bool // every plan has it, because only taking it shows whether it is needed
 }
 
 // An operation is part of a JSON patch.
@@ -83,6 +84,13 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		p.obstacle("the owner %q is not a role in PostgreSQL", p.cluster.owner)
 		return p, nil
 	}
+	if flag := p.scheduledTarget(); flag != "" && flag != targetFlag+r.Secret { // two Secrets cannot share the logins
+		p.obstacle("cronjob/%s rotates another Secret: run again with %s", r.scheduleName(), flag)
+		return p, nil
+	}
+	if !r.Prepare {
+		p.checkManagedOwner()
+	}
 	if r.DisableOldLogin {
 		p.planDisabling()
 		return p, nil
@@ -97,6 +105,20 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		return p, nil
 	}
 	return p, p.planRotation(p.checkClients())
+}
+
+// checkManagedOwner names the clients of a second Secret with the owner's password, which are not moved.
+func (p *Plan) checkManagedOwner() {
+	declared, _ := p.cluster.managedRole(p.cluster.owner)
+	secret := declared.PasswordSecret.Name
+	if secret == "" || secret == p.cluster.ownerSecret {
+		return
+	}
+	for _, c := range p.clients {
+		if c.reads(secret) {
+			p.obstacle("%s references secret/%s, which has the password of %s: run with --prepare, and move it yourself", describe(c.object), secret, p.cluster.owner)
+		}
+	}
 }
 
 // OldLoginEnabled reports whether the owner can log in.
@@ -236,12 +258,12 @@ func (p *Plan) planSecret() {
 			p.obstacle("%s manages secret/%s and would revert each rotation: choose a name with --to-secret", manager, p.Secret)
 		}
 	}
-	// Before a client moves, switch also confirms that a password from an earlier run is still valid.
+	// Before a client moves, here or after --prepare, switch confirms that a password from an earlier run is still valid.
 	moves := slices.ContainsFunc(p.clients, func(c client) bool { return c.root == c.object && c.reads(p.cluster.ownerSecret) })
 	if !holdsLogin(target) {
 		p.add(Step{action: fillSecret}, "Mint a password and write it to secret/%s", p.Secret)
-	} else if moves && !p.Prepare {
-		p.add(Step{action: fillSecret}, "Check the password in secret/%s, and replace it if it is not valid", p.Secret)
+	} else if moves || p.Prepare {
+		p.add(Step{action: fillSecret, recurs: p.Prepare}, "Check the password in secret/%s, and replace it if it is not valid", p.Secret)
 	}
 }
 
@@ -255,7 +277,7 @@ func (p *Plan) checkClients() (workloads []client) {
 		if c.root != c.object || !c.reads(old) && !c.reads(p.Secret) {
 			continue
 		}
-		_, problems := c.repoint(old, p.Secret, p.keys)
+		_, problems := c.repoint(old, p.Secret, p.keys, p.state.target)
 		immovable := whyImmovable(c.object)
 		switch {
 		case c.GetDeletionTimestamp() != nil:
@@ -295,7 +317,7 @@ func (p *Plan) planRotation(workloads []client) error {
 	}
 	var restarted []*object
 	for _, w := range workloads {
-		operations, _ := w.repoint(old, p.Secret, p.keys)
+		operations, _ := w.repoint(old, p.Secret, p.keys, p.state.target)
 		if len(operations) > 0 {
 			p.patch(w.object, operations, "Point %s at secret/%s%s", describe(w.object), p.Secret, p.describeKeys(w))
 		}

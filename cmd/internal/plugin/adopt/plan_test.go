@@ -124,6 +124,10 @@ func TestGeneratedAdoptions(t *testing.T) {
 	}
 }
 
+func onlyKey(secret, key string) string {
+	return fmt.Sprintf("{containers: [{name: c, env: [{name: V, valueFrom: {secretKeyRef: {name: %s, key: %s}}}]}]}", secret, key)
+}
+
 func TestObstacles(t *testing.T) {
 	deployment := func(podSpec, fields string) func(*world) {
 		return func(w *world) { w.merge(w.addClient("Deployment", "web", podSpec), fields) }
@@ -134,6 +138,14 @@ func TestObstacles(t *testing.T) {
 		return func(w *world) { w.merge(w.addClient(kind, "web", loginSpec), fields) }
 	}
 	movedSpec := strings.ReplaceAll(loginSpec, "orders-app", "orders-db")
+	const items = "{key: username, path: login/name}, {key: password, path: login/secret}"
+	mounting := func(items string, subPaths ...string) func(*world) {
+		return func(w *world) {
+			w.source.Data = map[string][]byte{"username": []byte("app"), "password": []byte(ownerPassword)}
+			mounts := "{name: v, subPath: " + strings.Join(subPaths, "}, {name: v, subPath: ") + "}"
+			w.addClient("Deployment", "web", "{containers: [{name: c, volumeMounts: ["+mounts+"]}], volumes: [{name: v, secret: {secretName: orders-app, items: ["+items+"]}}]}")
+		}
+	}
 	for name, c := range map[string]struct {
 		arrange func(*world)
 		want    string // empty if there is no obstacle
@@ -171,6 +183,27 @@ func TestObstacles(t *testing.T) {
 			w.source.Data["uri"] = []byte("postgresql://app@orders-rw/app?password=" + ownerPassword)
 			w.addClient("Deployment", "web", withKey("uri"))
 		}, `the key "uri"`},
+		"an ephemeral container": {func(w *world) {
+			w.addClient("Pod", "web", strings.Replace(loginSpec, "containers", "ephemeralContainers", 1))
+		}, "cannot move pod/web"},
+		"only the password's file":        {mounting("", "password"), "must read both username and password"},
+		"only the password's item":        {mounting(items, "login/secret"), "must read both username and password"},
+		"both files":                      {mounting("", "username", "password"), ""},
+		"the directory of both items":     {mounting(items, "login"), ""},
+		"a moved client of a missing key": {deployment(onlyKey("orders-db", "jdbc-uri"), "{}"), `secret/orders-db will not have the key "jdbc-uri"`},
+		"a moved client of an added key": {func(w *world) {
+			w.adopt()
+			w.target.Data["sslmode"] = []byte("require")
+			w.addClient("Deployment", "web", onlyKey("orders-db", "sslmode"))
+		}, ""},
+		"the Secret of a managed owner": {func(w *world) {
+			inCluster("{managed: {roles: [{name: app, login: true, passwordSecret: {name: app-password}}]}}")(w)
+			w.addClient("CronJob", "nightly", onlyKey("app-password", "password"))
+		}, "cronjob/nightly references secret/app-password"},
+		"a second target": {func(w *world) {
+			w.adopt()
+			w.request.Secret, w.request.Prepare, w.target = "other", true, nil
+		}, "run again with --to-secret=orders-db"},
 		"an undeclared role":     {func(w *world) { w.roles["green"] = databaseRole{} }, "the role green exists"},
 		"another managed role":   {inCluster("{managed: {roles: [{name: blue, login: true, inRoles: [app], passwordSecret: {name: mine}}]}}"), "the role blue exists"},
 		"a role of other owners": {inCluster("{managed: {roles: [{name: blue, login: true, passwordSecret: {name: orders.blue.account}}]}}"), "the role blue exists"},
@@ -273,10 +306,23 @@ func TestDisableOldLogin(t *testing.T) {
 			assert.Equal(t, []string{describe(o) + " references secret/orders-app"}, w.plan().Obstacles)
 		})
 	}
+	t.Run("an earlier revision", func(t *testing.T) {
+		w := adopted()
+		revision := controlledBy(w.addClient("ReplicaSet", "web-1", loginSpec), w.addClient("Deployment", "web", "{}"))
+		assert.Empty(t, w.plan().Obstacles)
+		w.merge(revision, "{spec: {replicas: 1}}")
+		assert.Equal(t, []string{"replicaset/web-1 references secret/orders-app"}, w.plan().Obstacles)
+	})
 	t.Run("a session", func(t *testing.T) {
 		w := adopted()
 		w.roles["app"] = databaseRole{Login: true, Sessions: 1}
 		assert.Contains(t, w.plan().Obstacles[0], "open sessions")
+	})
+	t.Run("the Secret of a managed owner", func(t *testing.T) {
+		w := adopted()
+		w.merge(w.cluster, "{spec: {managed: {roles: [{name: app, login: true, passwordSecret: {name: app-password}}]}}}")
+		w.addClient("CronJob", "nightly", onlyKey("app-password", "password"))
+		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "cronjob/nightly references secret/app-password")
 	})
 	t.Run("a managed owner", func(t *testing.T) {
 		w := adopted()
@@ -286,6 +332,65 @@ func TestDisableOldLogin(t *testing.T) {
 		w.roles["app"] = databaseRole{}
 		assert.Empty(t, w.plan().Steps)
 	})
+}
+
+// The documented way back revokes both logins and leaves the Secret.
+func TestPrepareChecksStoredPassword(t *testing.T) {
+	w := newWorld(t)
+	w.request.Prepare = true
+	w.adopt()
+	p := w.plan()
+	require.Len(t, p.Steps, 1)
+	assert.Contains(t, p.Steps[0].Summary, "Check the password")
+	assert.NoError(t, p.checkFinished())
+}
+
+func TestScheduledURI(t *testing.T) {
+	for _, uri := range []string{
+		"postgresql://app:a@b/leaked@orders-rw/app", "postgresql://app:a@b#leaked@orders-rw/app",
+		"postgresql://app@orders-rw/app?Password=leaked", "postgresql://app@orders-rw/app?ssl=true;password=leaked",
+		"postgresql://app@orders-rw/app?sslpassword=leaked", "postgresql://app@orders-rw/app?%70assword=leaked",
+	} {
+		t.Run(uri, func(t *testing.T) {
+			w := newWorld(t)
+			w.source.Data["uri"] = []byte(uri)
+			manifests, err := w.plan().Manifests()
+			require.NoError(t, err)
+			assert.NotContains(t, manifests, "leaked")
+		})
+	}
+	t.Run("of an earlier switch", func(t *testing.T) {
+		w := newWorld(t)
+		w.request.Prepare = true
+		w.adopt()
+		w.target.Data["uri"] = []byte("postgresql://blue:minted@pooler/app?sslmode=verify-full")
+		w.request.Prepare = false
+		w.adopt()
+		assert.Contains(t, string(w.json(w.find("CronJob", "orders-rotation").Object)), `"--uri=postgresql://pooler/app?sslmode=verify-full"`)
+	})
+}
+
+func TestInterruptedGrant(t *testing.T) {
+	w := newWorld(t)
+	objects, err := w.plan().grantObjects()
+	require.NoError(t, err)
+	for i, o := range objects {
+		assert.Equal(t, grant, w.plan().Steps[0].action, "after %d objects", i)
+		w.put(o)
+	}
+	assert.NotEqual(t, grant, w.plan().Steps[0].action)
+}
+
+func TestPendingRollout(t *testing.T) {
+	for status, complete := range map[string]bool{
+		"observedGeneration: 1, updatedReplicas: 2, availableReplicas: 2": false,
+		"observedGeneration: 2, updatedReplicas: 1, availableReplicas: 2": false,
+		"observedGeneration: 2, updatedReplicas: 2, availableReplicas: 1": false,
+		"observedGeneration: 2, updatedReplicas: 2, availableReplicas: 2": true,
+	} {
+		o := newWorld(t).parse("{kind: Deployment, metadata: {generation: 2}, spec: {replicas: 2}, status: {" + status + "}}")
+		assert.Equal(t, complete, pendingRollout(o) == "", status)
+	}
 }
 
 func TestOwnerSettings(t *testing.T) {

@@ -17,10 +17,28 @@ const clusterLabel = "mintlog.github.io/rotates"
 //go:embed schedule.yaml
 var scheduleTemplate string
 
+const targetFlag = "--to-secret="
+
+// scheduledTarget returns the --to-secret argument of the existing CronJob, or "".
+func (p *Plan) scheduledTarget() string {
+	cronJob := p.state.find("CronJob", p.scheduleName())
+	for _, c := range p.clients {
+		if c.object != cronJob || len(c.containers) == 0 {
+			continue
+		}
+		for _, argument := range c.containers[0].Args {
+			if strings.HasPrefix(argument, targetFlag) {
+				return argument
+			}
+		}
+	}
+	return ""
+}
+
 // scheduleObjects returns the CronJob that restarts these workloads, preceded by its ServiceAccount, Role and RoleBinding.
 func (p *Plan) scheduleObjects(workloads []*object) ([]*object, error) {
 	credentials := p.credentials()
-	arguments := []string{"switch", credentials[0], credentials[1], "--to-secret=" + p.Secret}
+	arguments := []string{"switch", credentials[0], credentials[1], targetFlag + p.Secret}
 	byResource := map[string][]string{}
 	for _, w := range workloads {
 		arguments = append(arguments, "--restart="+describe(w))

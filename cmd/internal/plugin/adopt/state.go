@@ -1,6 +1,6 @@
 // Package adopt moves the clients of a CloudNativePG Cluster from its owner's login to scheduled rotation.
 //
-// It stores no progress. Observe reads a State, NewPlan derives the remaining steps from it without any request, and Apply
+// It stores no progress. The Adopter reads a State, NewPlan derives the remaining steps from it without any request, and Apply
 // takes them in order. The owner's login keeps working throughout, so a run can stop after any step.
 package adopt
 
@@ -72,8 +72,8 @@ type cluster struct {
 		Certificates struct{ ServerTLSSecret string }
 	}
 	Status struct {
-		CurrentPrimary, WriteService string
-		Certificates                 struct{ ServerCASecret string }
+		WriteService string
+		Certificates struct{ ServerCASecret string }
 	}
 
 	owner, database, ownerSecret string

@@ -145,7 +145,7 @@ func (w *world) take(p *Plan, step Step) {
 		w.target.Annotations = map[string]string{"mintlog.github.io/switch": `{"active":{"credential":"orders.blue"}}`}
 		w.target.Data["username"], w.target.Data["password"] = []byte("blue"), []byte("minted")
 		if p.uri != nil {
-			w.target.Data["uri"] = []byte(p.uri.String())
+			w.target.Data["uri"] = []byte(strings.Replace(p.uri.String(), "://", "://blue:minted@", 1))
 		}
 	}
 }
