@@ -28,6 +28,7 @@ const (
 // forwarded are the paths that the page asks for, as they stand in the request line, by method. There are no others.
 var forwarded = map[string]*regexp.Regexp{
 	http.MethodGet: regexp.MustCompile(`^(` + credentials + `(/` + name + `)?|/api/v1/namespaces|/apis/core\.cozystack\.io/v1alpha1/tenantnamespaces|` +
+		`/apis/mintlog\.github\.io/v1alpha1/(namespaces/` + name + `/)?accountsets|` +
 		`/apis/credentials\.cozystack\.io/v1alpha1/credentials|/apis/rbac\.authorization\.k8s\.io/v1/rolebindings\?fieldSelector=metadata\.name%3Dmintlog-(mint|named))$`),
 	http.MethodPost: regexp.MustCompile(`^(` + credentials + `/` + name + `/(mint|revoke)\?fieldValidation=Strict|` +
 		`/apis/authorization\.k8s\.io/v1/selfsubjectaccessreviews|/apis/authentication\.k8s\.io/v1/selfsubjectreviews)$`),

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	ui "github.com/mintlog/mintlog/mint/page"
@@ -39,6 +40,9 @@ func (c *connection) serve(ctx context.Context, browse bool) error {
 	config, namespace, err := c.configuration()
 	if err != nil {
 		return err
+	}
+	if namespace == metav1.NamespaceDefault && *c.flags.Namespace == "" {
+		namespace = "" // nobody chose it, so the web UI opens its overview
 	}
 	identity, err := rest.TransportFor(config)
 	if err != nil {

@@ -11,6 +11,7 @@
  *   status: { password: { origin: string, at?: string, changedAt?: string, age?: 'Known' | 'Unknown' | 'None', revision?: number, waiting?: string },
  *     engine?: { state: string, message?: string }, history?: Operation[], findings?: Finding[], writers?: Writer[],
  *     directWrites?: DirectWrite[] } }} Credential
+ * @typedef {{ namespace: string, name: string, message: string }} UnreadySet  an AccountSet whose accounts may not all be credentials
  * @typedef {{ username: string, password: string, id: string }} Answer
  */
 
@@ -91,6 +92,24 @@ export const listAll = async () => (await ask(`${group}/credentials`)).items;
 export const get = (namespace, name) => ask(`${credentials(namespace)}/${encodeURIComponent(name)}`);
 
 /**
+ * The AccountSets that are not ready, in one namespace or in all; undefined if they cannot be read.
+ * @param {string} [namespace] @returns {Promise<UnreadySet[] | undefined>}
+ */
+export async function unreadySets(namespace) {
+  /** @type {{ metadata: Credential['metadata'], status?: { conditions?: { type: string, status: string, message: string }[] } }[]} */
+  let sets;
+  try {
+    sets = (await ask(`/apis/mintlog.github.io/v1alpha1/${namespace ? `namespaces/${encodeURIComponent(namespace)}/` : ''}accountsets`)).items;
+  } catch (problem) {
+    return problem instanceof Refusal && problem.code === 404 ? [] : undefined; // 404: the CRD is not installed
+  }
+  return sets.flatMap(({ metadata, status }) => {
+    const ready = status?.conditions?.find((c) => c.type === 'Ready');
+    return ready?.status === 'True' ? [] : [{ namespace: metadata.namespace, name: metadata.name, message: ready?.message ?? 'it has no status yet' }];
+  });
+}
+
+/**
  * Asks once for a mint or a revoke of the credential as it was shown: whoever was faster wins, and so does the first of
  * two equal requests.
  * @param {'mint' | 'revoke'} verb
@@ -140,13 +159,20 @@ const each = (path, field) => ask(path).then((answer) => answer.items.map((/** @
 
 /** @type {Promise<string[]> | undefined} */
 let known;
+/** @type {Promise<string[]> | undefined} */
+let knownEnrolled;
+
+/** The enrolled namespaces, if the caller may list RoleBindings. They are asked for once. */
+export const enrolled = () => (knownEnrolled ??= Promise.all(
+  ['mint', 'named'].map((name) => each(`/apis/rbac.authorization.k8s.io/v1/rolebindings?fieldSelector=metadata.name%3Dmintlog-${name}`, 'namespace')),
+).then((lists) => [...new Set(lists.flat())]));
 
 /**
  * The tenants that the caller may know of. Administrators may see where mintlog was let in. Others have Cozystack's list of
  * their own tenants, which come first, and Kubernetes' of all namespaces. They are asked for once.
  */
 export const tenants = () => (known ??= Promise.all([
-  ...['mint', 'named'].map((name) => each(`/apis/rbac.authorization.k8s.io/v1/rolebindings?fieldSelector=metadata.name%3Dmintlog-${name}`, 'namespace')),
+  enrolled(),
   each('/apis/core.cozystack.io/v1alpha1/tenantnamespaces', 'name'),
   each('/api/v1/namespaces', 'name'),
-]).then(([mint, named, ...all]) => [...new Set(mint.length + named.length ? [...mint, ...named] : all.flat())]));
+]).then(([names, ...all]) => (names.length > 0 ? names : [...new Set(all.flat())])));

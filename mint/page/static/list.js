@@ -1,7 +1,7 @@
 // The credentials of one tenant.
 
 import { h } from './dom.js';
-import { actor, address, isolated, notice, search, statusLine, time, warned, writer } from './parts.js';
+import { actor, address, isolated, isOverdue, notice, overdueAfter, search, statusLine, time, warned, writer } from './parts.js';
 import { name, origins, visible } from './words.js';
 
 /** @typedef {import('./api.js').Credential} Credential @typedef {import('./main.js').State} State @typedef {import('./main.js').Actions} Actions */
@@ -16,9 +16,9 @@ function people({ status: { findings = [], writers = [], history = [] } }) {
 const ageKey = ({ status: { password } }) => `${['Unknown', 'Known', 'None'].indexOf(password.age ?? 'Unknown')} ${password.changedAt ?? password.at ?? ''}`;
 
 /** @param {State} state @param {Credential[]} list @param {Actions} actions */
-export function all({ namespace, filter, person, order, overdueDays }, list, actions) {
+export function all({ namespace, unready, filter, person, order, overdueDays }, list, actions) {
   if (list.length === 0) {
-    return notice('No credentials yet', ['They appear when an application in ', isolated(visible(namespace)), ' declares users.']);
+    return [notice('No credentials yet', ['They appear when an application in ', isolated(visible(namespace)), ' declares users.']), unlisted(unready)];
   }
   const found = list.filter((c) => (!person || people(c).includes(person)) &&
     [c.metadata.name, c.spec.username, ...people(c)].join(' ').toLowerCase().includes(filter.toLowerCase()));
@@ -32,19 +32,25 @@ export function all({ namespace, filter, person, order, overdueDays }, list, act
     h('div', { class: 'tools quiet' },
       h('label', {}, 'Changed by ', h('select', { onchange: (event) => actions.arrange({ person: value(event) }) },
         h('option', { value: '', selected: !person }, 'anyone'), everyone.map((user) => h('option', { value: user, selected: user === person }, name(user))))),
-      h('label', {}, 'Overdue after ',
-        h('input', { type: 'number', min: 0, value: overdueDays, oninput: (event) => actions.arrange({ overdueDays: value(event) }) }), ' days')),
+      overdueAfter(overdueDays, actions)),
     found.length === 0 ? statusLine('Nothing matches the filter.') : h('div', { class: 'list' },
       h('div', { class: 'columns' }, sortable('name', 'Credential'), h('span', {}, 'Password'), h('span', {}, 'Changed by'), sortable('age', 'Last change')),
-      h('ul', {}, found.map((c) => row(c, Date.now() - parseFloat(overdueDays) * 86_400_000)))),
+      h('ul', {}, found.map((c) => row(c, isOverdue(c, overdueDays))))),
+    unlisted(unready),
   ];
 }
 
-/** @param {Credential} c @param {number} due a password that changed before this time is overdue */
-function row({ metadata, spec, status }, due) {
+/** Explains why a declared account may be missing from the list. @param {State['unready']} unready */
+function unlisted(unready) {
+  if (!unready) return h('p', { class: 'quiet' }, 'If a declared account is missing here, ask a platform administrator whether mintlog has access to its Secret.');
+  return unready.map((set) => h('div', { class: 'warning', role: 'note' },
+    h('b', {}, `The AccountSet ${set.name} may have accounts that are not listed`), ' ', h('span', {}, isolated(visible(set.message)))));
+}
+
+/** @param {Credential} c @param {boolean} overdue */
+function row({ metadata, spec, status }, overdue) {
   const { origin, age = 'Unknown', changedAt = status.password.age ? undefined : status.password.at } = status.password; // servers before 0.4.0 send neither
   const newest = status.history?.[0];
-  const overdue = age !== 'None' && Date.parse(status.password.changedAt ?? '') < due;
   return h('li', {}, h('a', { href: address(metadata.namespace, metadata.name) },
     h('span', { class: 'what' }, h('b', {}, metadata.name), h('small', {}, 'user ', isolated(name(spec.username)))),
     h('span', { class: 'state' }, h('span', { class: origin }, origins[origin]?.[0] ?? visible(origin)), warned(status.findings ?? [])),

@@ -2,16 +2,19 @@
 
 import { render } from './dom.js';
 import * as api from './api.js';
-import { readAll, some } from './changes.js';
+import { some } from './changes.js';
 import { askFor } from './dialog.js';
+import { address } from './parts.js';
+import { readAll } from './survey.js';
 import { page } from './views.js';
 
 /**
  * @typedef {import('./api.js').Credential} Credential
  * @typedef {{ mint: boolean, revoke: boolean }} Rights
- * @typedef {{ namespace: string, name: string, everywhere: boolean, user: string, tenants: string[],
+ * @typedef {{ view: 'overview' | 'changes' | 'namespace', namespace: string, name: string, user: string, tenants: string[],
  *   filter: string, person: string, order: 'name' | 'age', overdueDays: string, problemsOnly: boolean, shown: number,
- *   list?: Credential[], credential?: Credential, rights?: Rights, changes?: import('./changes.js').Changes, problem?: api.Refusal }} State
+ *   list?: Credential[], unready?: api.UnreadySet[], credential?: Credential, rights?: Rights, survey?: import('./survey.js').Survey,
+ *   problem?: api.Refusal }} State  namespace: the one that is shown, or was shown last
  * @typedef {typeof actions} Actions
  */
 
@@ -21,7 +24,7 @@ const later = 15_000;
 
 /** @type {State} */
 const state = {
-  namespace: '', name: '', everywhere: false, user: '', tenants: [], filter: '', person: '', order: 'name', overdueDays: '90', problemsOnly: false, shown: some,
+  view: 'overview', namespace: '', name: '', user: '', tenants: [], filter: '', person: '', order: 'name', overdueDays: '90', problemsOnly: false, shown: some,
 };
 
 /** The id of a change that was made here and has not been shown yet. */
@@ -60,12 +63,12 @@ const actions = {
     awaited = (await askFor(verb, shown, refresh)) || awaited;
     refresh();
   },
-  refresh: () => (state.everywhere ? readEverywhere() : refresh()),
+  refresh: () => (state.view === 'namespace' ? refresh() : readEverywhere()),
 };
 
 function draw() {
-  const place = state.everywhere ? 'Who changed what' : state.name || state.namespace;
-  document.title = place ? `${place} – Credentials` : 'Credentials';
+  const place = { overview: 'Namespaces', changes: 'Who changed what', namespace: state.name || state.namespace }[state.view];
+  document.title = `${place} – Credentials`;
   render(page(state, actions), /** @type {HTMLElement} */ (document.getElementById('page')));
 }
 
@@ -74,11 +77,11 @@ async function refresh() {
   clearTimeout(timer);
   const now = visit;
   const { namespace, name } = state;
-  if (!namespace || state.everywhere) return;
+  if (state.view !== 'namespace') return;
   /** @type {Partial<State>} */
   let read;
   try {
-    read = name ? { credential: await api.get(namespace, name) } : { list: await api.list(namespace) };
+    read = name ? { credential: await api.get(namespace, name) } : { list: await api.list(namespace), unready: await api.unreadySets(namespace) };
     read.problem = undefined;
   } catch (problem) {
     if (!(problem instanceof api.Refusal)) throw problem;
@@ -95,14 +98,14 @@ async function refresh() {
 async function readEverywhere() {
   const now = ++visit;
   state.tenants = await api.tenants();
-  const names = new Set([state.namespace, ...state.tenants]);
-  names.delete('');
+  const names = new Set([state.namespace, ...state.tenants].filter(Boolean));
+  if (names.size === 0) names.add('default'); // as kubectl does
   let drawing = false;
-  /** @param {import('./changes.js').Changes} changes */
-  const show = (changes) => {
+  /** @param {import('./survey.js').Survey} survey */
+  const show = (survey) => {
     if (now !== visit) return false;
-    Object.assign(state, { changes, problem: undefined });
-    if (changes.read === 0) {
+    Object.assign(state, { survey, problem: undefined });
+    if (survey.read === 0) {
       draw();
     } else if (!drawing) {
       drawing = true;
@@ -114,12 +117,14 @@ async function readEverywhere() {
     return true;
   };
   try {
-    await readAll([...names], state.changes?.rows ?? new Map(), show);
+    const { namespaces, silent, clusterWide } = await readAll([...names], state.survey?.namespaces ?? new Map(), show);
+    const hasOneNamespace = !clusterWide && namespaces.size === 1 && silent.length === 0;
+    if (hasOneNamespace && now === visit && state.view === 'overview') location.replace(address([...namespaces.keys()][0]));
   } catch (problem) {
     if (!(problem instanceof api.Refusal)) throw problem;
     if (now !== visit) return;
     visit++; // what is still asked is not shown
-    Object.assign(state, { changes: undefined, problem });
+    Object.assign(state, { survey: undefined, problem });
     draw();
   }
 }
@@ -135,8 +140,8 @@ function owesName(credential) {
 const may = (verb) => api.may(verb, state.namespace, state.name).catch(() => true);
 
 /**
- * Shows what stands behind the # of the address: /namespace/name, or /* for all tenants, and before that the key of the
- * command.
+ * Shows what stands behind the # of the address: /namespace/name, / for the overview or /* for all changes, and before that
+ * the key of the command.
  */
 async function go() {
   const [key, ...place] = location.hash.slice(1).split('/');
@@ -147,8 +152,10 @@ async function go() {
   const now = ++visit;
   awaited = '';
   const [namespace = '', name = ''] = place.map(decodeURIComponent);
-  Object.assign(state, { name, credential: undefined, rights: undefined, problem: undefined, everywhere: namespace === '*' });
-  if (state.everywhere) {
+  const view = namespace === '' ? 'overview' : namespace === '*' ? 'changes' : 'namespace';
+  if (view !== state.view) state.filter = ''; // each view filters by something else
+  Object.assign(state, { view, name, credential: undefined, rights: undefined, problem: undefined });
+  if (view !== 'namespace') {
     draw();
     return readEverywhere();
   }

@@ -65,3 +65,11 @@ export const search = (filter, text) => h('input', {
   type: 'search', 'aria-label': 'Filter', placeholder: 'Filter', value: text,
   oninput: (event) => filter(/** @type {HTMLInputElement} */ (event.target).value),
 });
+
+/** @param {import('./api.js').Credential} c @param {string} days */
+export const isOverdue = ({ status: { password } }, days) =>
+  password.age !== 'None' && Date.parse(password.changedAt ?? '') < Date.now() - parseFloat(days) * 86_400_000;
+
+/** @param {string} days @param {import('./main.js').Actions} actions */
+export const overdueAfter = (days, { arrange }) => h('label', {}, 'Overdue after ',
+  h('input', { type: 'number', min: 0, value: days, oninput: (event) => arrange({ overdueDays: /** @type {HTMLInputElement} */ (event.target).value }) }), ' days');

@@ -4,8 +4,9 @@ import { h } from './dom.js';
 import { isLocal, keyRequired } from './api.js';
 import { everything } from './changes.js';
 import { all } from './list.js';
-import { actor, address, isolated, notice, statusLine, time, timeline, title } from './parts.js';
-import { inEngine, meaningOf, name, origins, visible, what, who } from './words.js';
+import { overview } from './overview.js';
+import { actor, address, isolated, notice, statusLine, timeline, title } from './parts.js';
+import { ago, inEngine, meaningOf, name, origins, timestamp, visible, what, who } from './words.js';
 
 /**
  * @typedef {import('./api.js').Credential} Credential
@@ -19,26 +20,25 @@ import { inEngine, meaningOf, name, origins, visible, what, who } from './words.
 /** @param {State} state @param {Actions} actions */
 export const page = (state, actions) => [
   h('header', {},
-    h('a', { class: 'home', href: address(state.namespace) }, h('img', { src: 'icon.svg', alt: '', width: 28, height: 28 }), 'Credentials'),
+    h('a', { class: 'home', href: '#/' }, h('img', { src: 'icon.svg', alt: '', width: 28, height: 28 }), 'Credentials'),
     picker(state, actions),
-    h('a', { class: 'all', href: '#/*', 'aria-current': state.everywhere && 'page' }, 'Who changed what'),
+    h('a', { class: 'all', href: '#/*', 'aria-current': state.view === 'changes' && 'page' }, 'Who changed what'),
     state.user && h('span', { class: 'me', title: `You are logged in as ${name(state.user)}` }, isolated(name(state.user)))),
   h('main', { tabindex: -1 }, state.problem && refusal(state.problem, state, actions), content(state, actions)),
 ];
 
 /** @param {State} state @param {Actions} actions */
-function picker({ namespace, tenants }, { open }) {
+function picker({ view, namespace, tenants }, { open }) {
   const chosen = (/** @type {Event} */ event) => open(/** @type {HTMLInputElement} */ (event.target).value.trim());
   return h('label', { class: 'tenant' }, 'Tenant ',
-    h('input', { value: namespace, onchange: chosen, list: 'tenants', placeholder: 'tenant-…', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'none' }),
+    h('input', { value: view === 'namespace' ? namespace : '', onchange: chosen, list: 'tenants', placeholder: 'all', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'none' }),
     h('datalist', { id: 'tenants' }, tenants.map((value) => h('option', { value }))));
 }
 
 /** @param {State} state @param {Actions} actions */
 function content(state, actions) {
   if (!isSecureContext) return notice('HTTPS required', 'The web UI displays passwords. Ask a platform administrator to serve it over TLS.');
-  if (state.everywhere) return state.changes || !state.problem ? everything(state, actions) : null;
-  if (!state.namespace) return notice('Select a tenant', 'Enter the name of your namespace above.');
+  if (state.view !== 'namespace') return state.problem ? null : { overview, changes: everything }[state.view](state, actions);
   if (state.name) return state.credential ? one(state, state.credential, actions) : waiting(state);
   return state.list ? all(state, state.list, actions) : waiting(state);
 }
@@ -57,10 +57,17 @@ function refusal({ code, message }, { namespace }, { refresh }) {
     return notice('You are logged out', isLocal() ? ['Log in to the cluster, then run ', command, ' again.'] : [h('a', { href: '/' }, 'Log in'), ' again.']);
   }
   if (code === 403 && message.includes('not enrolled')) {
-    return notice([isolated(visible(namespace)), ' is not enrolled'], 'mintlog does not manage its passwords. Ask a platform administrator to enroll it.');
+    return notice([isolated(visible(namespace)), ' is not enrolled'], 'mintlog does not manage its passwords. Ask a platform administrator to enroll it.',
+      h('a', { href: '#/' }, 'All namespaces'));
   }
   if (code === 403) return notice('Access denied', ['Check the tenant name, or ask an administrator of ', isolated(visible(namespace)), ' for access.'], detail);
-  if (code === 404) return notice('Credential not found', 'It may have been deleted with its application.', h('a', { href: address(namespace) }, 'All credentials'));
+  const back = h('a', { href: address(namespace) }, 'All credentials');
+  const grant = /mintlog has no access to the Secret .* must run "(.+)"/.exec(message);
+  if (code === 404 && grant) {
+    return notice('mintlog has no access to this account', ['mintlog manages only the accounts that were granted to it by name in this namespace. ',
+      'If this account is declared, ask a platform administrator to run:'], [h('code', {}, visible(grant[1])), back]);
+  }
+  if (code === 404) return notice('Credential not found', 'It may have been deleted with its application.', back);
   return notice('No response from the cluster', 'The data below may be out of date.', [again, detail]);
 }
 
@@ -103,7 +110,7 @@ const whole = (shown, text) => text.length < 200 ? shown : h('details', {}, h('s
 
 /** @param {Operation} o @param {Finding[]} findings */
 const entry = (o, findings) => h('li', { class: o.operation.toLowerCase() },
-  h('span', { class: 'what' }, what(o)), whole(actor(o), who(o).text), time(o.at), findings.map(warning));
+  h('span', { class: 'what' }, what(o)), whole(actor(o), who(o).text), h('time', { datetime: o.at, title: ago(o.at) }, timestamp(o.at)), findings.map(warning));
 
 /** @param {Finding} f */
 const warning = (f) => h('div', { class: 'warning', role: 'note' },

@@ -103,3 +103,13 @@ export function day(at, now = new Date()) {
   const yesterday = new Date(now.getFullYear(), now.getMonth(), now.getDate() - 1);
   return name === date.format(now) ? 'Today' : name === date.format(yesterday) ? 'Yesterday' : name;
 }
+
+const exact = new Intl.DateTimeFormat('en-GB', {
+  day: 'numeric', month: 'short', year: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', timeZoneName: 'short',
+});
+
+/** @param {string} at */
+export const timestamp = (at) => exact.format(Date.parse(at));
+
+/** @param {number} count @param {string} noun */
+export const quantity = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -39,6 +39,7 @@ func TestThePage(t *testing.T) {
 	t.Run("ShowsWhoChangedWhatAmongManyTenants", func(t *testing.T) { somebodyLooksEverywhere(t, b) })
 	t.Run("ListsAgesAndDirectWrites", func(t *testing.T) { listShowsAges(t, b) })
 	t.Run("WorksOnADashboardThatAddsTheCallersTokenAlone", func(t *testing.T) { aDashboardHasIt(t, b) })
+	t.Run("Overview", func(t *testing.T) { overviewRanksNamespaces(t, b) })
 
 	assert.NoError(t, chromedp.Cancel(b), "the browser ends in peace, and writes what it keeps")
 	require.NotEmpty(t, password)
