@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
@@ -50,18 +51,28 @@ func TestRecordShapes(t *testing.T) {
 		"a copy of the object's name": both(func(line string) string {
 			return `{"audit":` + line + `,"orchestrator":{"resource":{"name":` + quote(decoyLine) + `}}}`
 		}),
-		"logfmt":           both(func(line string) string { return "user_agent=" + quote(decoyLine) + " msg=" + quote(line) }),
-		"JSON strings":     both(quote),
-		"a header row":     `[["userAgent","message"],[` + quote(decoyLine) + "," + quote(patch) + `],["",` + quote(get) + "]]",
-		"Athena":           `{"Rows":[{"Data":[{"VarCharValue":"line"}]},{"Data":[{"VarCharValue":` + quote(patch) + `}]},{"Data":[{"VarCharValue":` + quote(get) + `}]}]}`,
-		"columns of lines": `{"data":{"values":[[1,2],[` + quote(patch) + "," + quote(get) + `]]}}`,
-		"indexes as names": `{"0":{"a":` + patch + `},"1":{"a":` + get + "}}",
-		"CSV (Macintosh)":  "time,message\r1," + csvCell(patch) + "\r2," + csvCell(get) + "\r",
-		"two joined CSVs":  both(func(line string) string { return "time,message\n17," + csvCell(line) }),
-		"a cell with rows": "note,message\n" + both(func(line string) string { return csvCell("\nx,"+csvCell("y")+"\n") + "," + csvCell(line) }),
-		"a 16 MiB line":    `{"a":` + patch + "}\n" + `{"a":` + large + "}\n",
-		"a 16 MiB record":  "[\n" + `{"a":` + patch + "},\n" + `{"a":` + large + "}]",
-		"archives":         auditlog.Gzip(tarOf(patch, "\x00\x05\x16\x07\x00\x02", zipOf(auditlog.Gzip(get)))),
+		"highlights": both(func(line string) string {
+			return `{"_source":{"message":` + quote(line) + `},"highlight":{"message":[` + quote(strings.ReplaceAll(line, "shop", "<em>shop</em>")) + `]}}`
+		}),
+		"labels without an audit ID": both(func(line string) string {
+			return `{"labels":{"objectRef_resource":"secrets","stage":"production"},"line":` + quote(line) + "}"
+		}),
+		"a title above a log":   "Filter: objectRef.resource=secrets, last day\n" + patch + "\n" + get + "\n",
+		"a padded title":        "By user name;;\nnote;userAgent;doc\n" + both(func(line string) string { return "x;" + csvCell(decoyLine) + ";" + csvCell(line) }),
+		"all pages as text":     "EVENTS\t1\t" + patch + "\t17\nNEXTTOKEN\ta\nEVENTS\t2\t" + get + "\t17\n",
+		"a whole query as text": "Complete\nRESULTS\t@message\tstarted\nRESULTS\t@message\t" + patch + "\nRESULTS\t@message\t" + get + "\nSTATISTICS\t900.0\t3.0\t70.0\n",
+		"logfmt":                both(func(line string) string { return "user_agent=" + quote(decoyLine) + " msg=" + quote(line) }),
+		"JSON strings":          both(quote),
+		"a header row":          `[["userAgent","message"],[` + quote(decoyLine) + "," + quote(patch) + `],["",` + quote(get) + "]]",
+		"Athena":                `{"Rows":[{"Data":[{"VarCharValue":"line"}]},{"Data":[{"VarCharValue":` + quote(patch) + `}]},{"Data":[{"VarCharValue":` + quote(get) + `}]}]}`,
+		"columns of lines":      `{"data":{"values":[[1,2],[` + quote(patch) + "," + quote(get) + `]]}}`,
+		"indexes as names":      `{"0":{"a":` + patch + `},"1":{"a":` + get + "}}",
+		"CSV (Macintosh)":       "time,message\r1," + csvCell(patch) + "\r2," + csvCell(get) + "\r",
+		"two joined CSVs":       both(func(line string) string { return "time,message\n17," + csvCell(line) }),
+		"a cell with rows":      "note,message\n" + both(func(line string) string { return csvCell("\nx,"+csvCell("y")+"\n") + "," + csvCell(line) }),
+		"a 16 MiB line":         `{"a":` + patch + "}\n" + `{"a":` + large + "}\n",
+		"a 16 MiB record":       "[\n" + `{"a":` + patch + "},\n" + `{"a":` + large + "}]",
+		"archives":              auditlog.Gzip(tarOf(patch, "\x00\x05\x16\x07\x00\x02", zipOf(auditlog.Gzip(get)))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := run(t, whoDB+" --strict", export)
@@ -82,31 +93,39 @@ func TestRefusedRecords(t *testing.T) {
 	}
 	damagedTar := auditlog.Gzip(tarOf(get))
 	for name, c := range map[string]struct{ export, cause string }{
-		"two events":                    {`{"a":` + get + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
-		"an event beside other fields":  {strings.Replace(without(), "{", `{"message":`+quote(decoyLine)+",", 1), "two readings are possible"},
-		"an event beside a damaged one": {`{"a":` + quote(get[:300]) + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
-		"a field with two values":       {strings.Replace(without(), "{", `{"VERB":"list",`, 1), "different values"},
-		"only a user agent":             {`{"userAgent":` + quote(decoyLine) + "}", "do not include an audit ID"},
-		"a row without names":           {`[["1","ResponseComplete","get",` + quote(decoyLine) + "]]", "no column names"},
-		"a line without names":          {"1\tResponseComplete\tget\t" + decoyLine, "inside other text"},
-		"a short row":                   {`{"columns":["userAgent","message"],"rows":[[` + quote(decoyLine) + "]]}", "one cell for each column"},
-		"a short row of CSV":            {"auditID,userAgent,message\n1," + csvCell(decoyLine), "one cell for each column"},
-		"a cut cell":                    {"time,message\n1," + csvCell(get) + "\n2," + csvCell(get)[:300], "the rest of the table"},
-		"quotes in raw TSV":             {"auditID\tuserAgent\n1\t\"\n2\tx\n3\t\"\n", "look like rows"},
-		"no verb":                       {strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
-		"no verb in a later line":       {patch + "\n" + strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
-		"an HTTP method":                {strings.Replace(without("verb"), "{", `{"http.method":"GET",`, 1), "no verb"},
-		"no resource":                   {without("objectRef.resource"), "no objectRef"},
-		"no name":                       {without("objectRef.name"), "no objectRef.name"},
-		"no namespace":                  {without("objectRef.namespace"), "no objectRef.namespace"},
-		"an altered name":               {strings.Replace(without(), `"orders-db"`, `"Orders-db"`, 1), "does not fit its requestURI"},
-		"no user":                       {without("user.username"), "no user.username"},
-		"no status":                     {without("responseStatus.code"), "no responseStatus.code"},
-		"an ambiguous date":             {strings.ReplaceAll(without(), "2026-05-04T", "05/04/2026 "), "year first"},
-		"another product":               {`{"auditID":"1","requestURI":"/v1/secrets/shop/orders-db","user":{"name":"u-1"},"method":"GET"}`, "not from kube-apiserver"},
-		"a cut archive":                 {damagedTar[:len(damagedTar)-4], "unexpected EOF"},
-		"two joined archives":           {tarOf(patch) + tarOf(get), "follows the end"},
-		"deep archives":                 {tarOf(tarOf(tarOf(tarOf(get)))), "nested at most 3"},
+		"two events":                       {`{"a":` + get + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
+		"an event beside other fields":     {strings.Replace(without(), "{", `{"message":`+quote(decoyLine)+",", 1), "two readings are possible"},
+		"an event beside a damaged one":    {`{"a":` + quote(get[:300]) + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
+		"a field with two values":          {strings.Replace(without(), "{", `{"VERB":"list",`, 1), "different values"},
+		"only a user agent":                {`{"userAgent":` + quote(decoyLine) + "}", "do not include an audit ID"},
+		"a row without names":              {`[["1","ResponseComplete","get",` + quote(decoyLine) + "]]", "no column names"},
+		"a line without names":             {"1\tResponseComplete\tget\t" + decoyLine, "inside other text"},
+		"a short row":                      {`{"columns":["userAgent","message"],"rows":[[` + quote(decoyLine) + "]]}", "one cell for each column"},
+		"a short row of CSV":               {"auditID,userAgent,message\n1," + csvCell(decoyLine), "one cell for each column"},
+		"a cut cell":                       {"time,message\n1," + csvCell(get) + "\n2," + csvCell(get)[:300], "the rest of the table"},
+		"quotes in raw TSV":                {"auditID\tuserAgent\n1\t\"\n2\tx\n3\t\"\n", "look like rows"},
+		"no verb":                          {strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
+		"no verb in a later line":          {patch + "\n" + strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
+		"an HTTP method":                   {strings.Replace(without("verb"), "{", `{"http.method":"GET",`, 1), "no verb"},
+		"no resource":                      {without("objectRef.resource"), "no objectRef"},
+		"no name":                          {without("objectRef.name"), "no objectRef.name"},
+		"no namespace":                     {without("objectRef.namespace"), "no objectRef.namespace"},
+		"an altered name":                  {strings.Replace(without(), `"orders-db"`, `"Orders-db"`, 1), "does not fit its requestURI"},
+		"no user":                          {without("user.username"), "no user.username"},
+		"no status":                        {without("responseStatus.code"), "no responseStatus.code"},
+		"an ambiguous date":                {strings.ReplaceAll(without(), "2026-05-04T", "05/04/2026 "), "year first"},
+		"another product":                  {`{"auditID":"1","requestURI":"/v1/secrets/shop/orders-db","user":{"name":"u-1"},"method":"GET"}`, "not from kube-apiserver"},
+		"a row that looks like a header":   {"verb,objectRef.name,userAgent\nget,log,kubectl\nget,x," + csvCell(decoyLine), "do not include an audit ID"},
+		"a copy without an audit ID":       {`{"objectRef.name":"orders-db","userAgent":` + quote(decoyLine) + `,"client":` + quote(decoyLine) + "}", "do not include an audit ID"},
+		"other fields without an audit ID": {`{"objectRef.name":"tls","client":` + quote(decoyLine) + "}", "two readings are possible"},
+		"a tab in a user agent":            {"auditID\tuserAgent\timpersonatedUser.username\n1\tx\t" + decoyUser + "\t\n", "one cell for each column"},
+		"too many cells":                   {"auditID,message\n" + strings.Repeat(",", 1<<14) + "\n", "at most 16384 cells"},
+		"nested copies":                    {`{"a":` + get + "}\n" + strings.Repeat(`{"0":`, 60) + `"` + strings.Repeat("x", 1<<20) + `"` + strings.Repeat("}", 60), "nested too deeply"},
+		"an entry after plain lines":       {get + "\n" + `{"protopayload_auditlog":{"methodName":"io.k8s.core.v1.secrets.get"}}` + "\n", "could hold Secret requests"},
+		"a tar cut between files":          {strings.TrimSuffix(tarOf(get), strings.Repeat("\x00", 1024)), "unexpected EOF"},
+		"a cut archive":                    {damagedTar[:len(damagedTar)-4], "unexpected EOF"},
+		"two joined archives":              {tarOf(patch) + tarOf(get), "follows the end"},
+		"deep archives":                    {tarOf(tarOf(tarOf(tarOf(get)))), "nested at most 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := run(t, whoDB+"/0", c.export)
@@ -120,6 +139,11 @@ func TestRefusedRecords(t *testing.T) {
 func TestUnknownHTTPMethodIsNoDamage(t *testing.T) {
 	unknown := strings.Replace(auditlog.Line(auditlog.Refused(request(3, "cy", "x", "tls", "")), ""), `"verb":"x"`, `"verb":""`, 1)
 	_, err := run(t, whoDB+" --strict", patch+"\n"+get+"\n"+unknown+"\n")
+	assert.NoError(t, err)
+
+	options := request(3, "cy", "", "web", "")
+	options.ObjectRef.Resource, options.ObjectRef.Subresource, options.RequestURI = "services", "proxy", "/api/v1/namespaces/shop/services/web/proxy/"
+	_, err = run(t, "check LOGS/0", lines(options))
 	assert.NoError(t, err)
 }
 
@@ -140,6 +164,16 @@ func TestUnreadInputIsNotCovered(t *testing.T) {
 		"a leading token":  {[]string{`{"nextToken":"a","events":[` + cloudWatch + `],"searchedLogStreams":[{"a":1},{"a":2}]}`}, "next page"},
 		"a page in a page": {[]string{`{"pages":[{"data":[` + line + `],"nextToken":"a"}]}`}, "next page"},
 		"an empty page":    {[]string{line, `{"events":[],"nextToken":"a"}`}, "next page"},
+		"only a token":     {[]string{line, `{"nextPageToken":"a"}`}, "next page"},
+		"an EventList":     {[]string{`{"kind":"EventList","metadata":{"continue":"a"},"items":[` + line + "]}"}, "next page"},
+		"a nested token":   {[]string{`{"events":[` + line + `],"meta":{"took":{},"page":{"after":"a"}}}`}, "next page"},
+		"a histogram":      {[]string{`{"hits":{"total":2,"hits":[` + line + `]},"buckets":[{},{},{}]}`}, "has 1 of the 2"},
+		"two queries":      {[]string{`{"total":1,"hits":[` + line + "]}\n" + `{"total":2,"hits":[` + line + "]}"}, "has 2 of the 3"},
+		"a token as text":  {[]string{"EVENTS\t1\t" + line + "\t17\nNEXTTOKEN\ta\n"}, "next page"},
+		"a total as text":  {[]string{"Complete\nRESULTS\t@message\t" + line + "\nSTATISTICS\t900.0\t5.0\t70.0\n"}, "has 1 of the 5"},
+		"a status as text": {[]string{"Running\nRESULTS\t@message\t" + line + "\n"}, "partial result"},
+		"gzip in base64":   {[]string{line, base64.StdEncoding.EncodeToString([]byte(auditlog.Gzip(get)))}, "may hold audit events"},
+		"Pub/Sub":          {[]string{line, marshal(object{"data": []byte(loggingEntry(pod, ""))})}, "may hold audit events"},
 		"Parquet":          {[]string{line, "PAR1\x15\x00\x15"}, "may hold audit events"},
 		"XML":              {[]string{line, "<row><auditID>1</auditID></row>"}, "may hold audit events"},
 		"base64":           {[]string{line, `{"body":"eyJraW5kIjoiRXZlbnQiLCJhcGlW"}`}, "may hold audit events"},
@@ -173,6 +207,9 @@ func TestCheckReadsArchives(t *testing.T) {
 	assert.Contains(t, out, ": 2 events")
 	_, err = run(t, "check LOGS/0", zipOf("Notes.\n"))
 	assert.Error(t, err)
+	out, err = run(t, "check LOGS/0", tarOf(get+"\n", "PAR1\x15\x00\x15"))
+	assert.Error(t, err)
+	assert.Contains(t, out, "may hold audit events")
 }
 
 func TestIdleServer(t *testing.T) {

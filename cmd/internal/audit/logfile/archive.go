@@ -19,7 +19,8 @@ import (
 
 const (
 	maxArchiveDepth   = 3
-	maxArchiveMembers = 100_000
+	maxArchiveMembers = 100_000  // including those of nested archives
+	memberPathLength  = 256      // a longer path counts as several members, because each is kept
 	maxBufferedZip    = 32 << 20 // a zip archive is read from its end, so one that is not a file of its own is held in memory
 )
 
@@ -69,9 +70,13 @@ func eachMember(source io.Reader, file *os.File, read func(name string, content 
 }
 
 func eachTarMember(source io.Reader, read func(string, io.Reader) error) error {
-	archive := tar.NewReader(source)
+	watched := &endWatcher{Reader: source}
+	archive := tar.NewReader(watched)
 	for {
 		header, err := archive.Next()
+		if err == io.EOF && watched.ranOut { // package tar accepts an archive that is cut between two files
+			err = io.ErrUnexpectedEOF
+		}
 		if err == io.EOF {
 			_, err = io.Copy(padding{}, source) // this also verifies a checksum of the compression
 			return err
@@ -85,6 +90,18 @@ func eachTarMember(source io.Reader, read func(string, io.Reader) error) error {
 			}
 		}
 	}
+}
+
+// An endWatcher notes whether more was requested than its source has.
+type endWatcher struct {
+	io.Reader
+	ranOut bool
+}
+
+func (w *endWatcher) Read(b []byte) (int, error) {
+	n, err := w.Reader.Read(b)
+	w.ranOut = w.ranOut || err == io.EOF && n < len(b)
+	return n, err
 }
 
 // padding accepts only zeroes.
@@ -135,12 +152,15 @@ func eachZipMember(source io.Reader, file *os.File, read func(string, io.Reader)
 
 // readArchive adds a result for each file of an archive. They are read in turn, because they share one stream.
 func (s *scan) readArchive(archive *Result, source io.Reader, file *os.File, depth int) error {
-	members := 0
+	if depth == 1 {
+		s.members = 0
+	}
 	return eachMember(source, file, func(name string, content io.Reader) error {
-		if members++; members > maxArchiveMembers || depth > maxArchiveDepth {
+		path := archive.Path + "/" + name
+		if s.members += 1 + len(path)/memberPathLength; s.members > maxArchiveMembers || depth > maxArchiveDepth {
 			return fmt.Errorf("an archive must have at most %d files, and be nested at most %d deep: extract it first", maxArchiveMembers, maxArchiveDepth)
 		}
-		r := s.newResult(Input{Path: archive.Path + "/" + name, InDirectory: true})
+		r := s.newResult(Input{Path: path, InDirectory: true})
 		text, err := s.open(r, content, nil, depth)
 		if text != nil {
 			part := newSection(s, r, true)

@@ -130,7 +130,11 @@ func (l *checkedLog) finish(results []Result) {
 }
 
 func (l *checkedLog) addResult(r *Result) {
-	if cause, remedy := r.unread(); cause != "" && (r.Events > 0 || r.InDirectory) {
+	switch cause, remedy := r.unread(); {
+	case cause == "":
+	case r.Events == 0 && r.InDirectory: // it fails as a file of its own, too
+		l.addProblem(checkProblem{Bytes: r.Bytes, Reason: ingest.NotAnEvent, Detail: fmt.Sprintf("%q %s. %s", r.Path, cause, remedy)}, true)
+	case r.Events > 0:
 		l.warnings = append(l.warnings, fmt.Sprintf("%q %s. %s", r.Path, cause, remedy))
 	}
 	l.count(func(c *checkCounts) {

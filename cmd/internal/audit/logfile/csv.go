@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -16,7 +17,11 @@ import (
 	"github.com/mintlog/mintlog/ingest/envelope"
 )
 
+// mostCells bounds the memory for one row. It is the width of a spreadsheet.
+const mostCells = 16 << 10
+
 var (
+	errTooManyCells  = fmt.Errorf("a row must have at most %d cells", mostCells)
 	errSwallowedRows = errors.New("two readings are possible: a quoted cell spans lines that look like rows")
 	columnName       = regexp.MustCompile(`^([\pL@_#$][^"]{0,255})?$`)
 )
@@ -50,13 +55,29 @@ func detectTable(head []byte) (table *dialect) {
 		for _, delimiter := range ",;\t|" {
 			candidate := &dialect{delimiter: delimiter, isQuoted: !bytes.HasPrefix(line, []byte("|")), start: offset, endsInCR: endsInCR}
 			candidate.columns, _ = candidate.split(line, bufio.NewReader(nil)) // a line with an error has none
-			isWider := table == nil || table.start < offset || len(candidate.columns) > len(table.columns)
-			if isWider && candidate.hasColumnNames() && candidate.fits(head[offset:]) {
+			if candidate.hasColumnNames() && candidate.replaces(table) && candidate.fits(head[offset:]) {
 				table, isNamed = candidate, isHeader(candidate.columns)
 			}
 		}
 	}
 	return table
+}
+
+// replaces reports whether d is a better header than one in the same or an earlier line. An earlier line is a title, unless it
+// names a field that clients choose: then d is a row, and that column must keep its name.
+func (d *dialect) replaces(earlier *dialect) bool {
+	switch {
+	case earlier == nil:
+		return true
+	case earlier.start == d.start:
+		return len(d.columns) > len(earlier.columns)
+	}
+	namesEventField := slices.ContainsFunc(earlier.columns, func(name string) bool { return classify(name).isEventField })
+	return !namesEventField || d.namedColumns() > earlier.namedColumns()
+}
+
+func (d *dialect) namedColumns() int {
+	return len(slices.DeleteFunc(slices.Clone(d.columns), func(name string) bool { return name == "" }))
 }
 
 func (d *dialect) hasColumnNames() bool {
@@ -70,7 +91,7 @@ func (d *dialect) fits(rows []byte) bool {
 		d.isQuoted = false
 	}
 	isEvent := slices.ContainsFunc(d.columns, func(name string) bool { return classify(name).isAuditField })
-	if isEvent && len(d.columns) > 1 {
+	if isEvent && len(d.columns) > 1 && !envelope.StartsEvent(bytes.TrimSpace(rows)) {
 		return true
 	}
 	for len(rows) > 0 {
@@ -116,6 +137,9 @@ func (d *dialect) rowLength(text []byte) (length int) {
 
 // split returns the cells of a row. buffer spares each row an allocation.
 func (d *dialect) split(row []byte, buffer *bufio.Reader) ([]string, error) {
+	if len(row) >= mostCells && d.delimiters(row) >= mostCells {
+		return nil, errTooManyCells
+	}
 	if !d.isQuoted {
 		return d.splitUnquoted(strings.TrimRight(string(row), "\r\n")), nil
 	}
@@ -134,6 +158,18 @@ func (d *dialect) split(row []byte, buffer *bufio.Reader) ([]string, error) {
 		return nil, errSwallowedRows
 	}
 	return cells, nil // io.EOF is an empty line
+}
+
+// delimiters counts those outside quoted cells.
+func (d *dialect) delimiters(row []byte) (count int) {
+	isOutside := true
+	for part := range bytes.SplitSeq(row, []byte{'"'}) {
+		if isOutside {
+			count += bytes.Count(part, []byte{byte(d.delimiter)})
+		}
+		isOutside = !isOutside || !d.isQuoted
+	}
+	return count
 }
 
 func (d *dialect) splitUnquoted(row string) []string {
@@ -251,7 +287,7 @@ func (t *tableReader) row(row []byte) error {
 	if err != nil || isBlankRow(cells) || slices.Equal(cells, t.columns) {
 		return err
 	}
-	if len(cells) < len(t.columns) || !isBlankRow(cells[len(t.columns):]) {
+	if len(cells) != len(t.columns) { // a client's delimiter can push an empty cell out of the row
 		t.records.refuse(errRowWidth)
 		return nil
 	}

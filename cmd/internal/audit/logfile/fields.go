@@ -168,16 +168,22 @@ func (f *fields) entries(path string, known []string) map[string][][]byte {
 		if !ok || folded == "" || isPlaceholder(unquote(candidate.value)) {
 			continue
 		}
-		key := candidate.key
-		for len(fold(key)) > len(folded) || fold(key[:1]) == "" {
-			key = key[1:]
-		}
+		key := unfoldedSuffix(candidate.key, len(folded))
 		if i := slices.IndexFunc(known, func(k string) bool { return fold(k) == strings.TrimRight(folded, "0123456789") }); i >= 0 {
 			key = known[i]
 		}
 		entries[key] = append(entries[key], candidate.value)
 	}
 	return entries
+}
+
+// unfoldedSuffix returns the shortest end of key that folds to the given length.
+func unfoldedSuffix(key string, length int) string {
+	start := len(key)
+	for ; length > 0 && start > 0; start-- {
+		length -= len(fold(key[start-1 : start]))
+	}
+	return key[start:]
 }
 
 // number returns a status code, which may be text or have a fraction of zero.

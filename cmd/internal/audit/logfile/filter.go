@@ -121,7 +121,9 @@ var (
 	eventMembers = []string{`"auditID"`, `"requestURI"`, `"RequestUri"`, `"objectRef`, `"stageTimestamp"`, `"authorization.k8s.io/`, "protoPayload", " AUDIT: id="}
 	// ownMessage matches what Kubernetes components log about themselves, in text or JSON.
 	ownMessage = regexp.MustCompile(`\w\.go:\d+["\]]|(^|\s)Trace\[\d+\]`)
-	secretPath = regexp.MustCompile(`/api/v1/(watch/)?(namespaces/[^/]+/)?secrets`)
+	// respelledEvent matches the identifier of an event or a Cloud Logging entry as log stores spell it.
+	respelledEvent = regexp.MustCompile(`(?i)audit_?id"|proto_?payload`)
+	secretPath     = regexp.MustCompile(`/api/v1/(watch/)?(namespaces/[^/]+/)?secrets`)
 )
 
 // mayHide reports whether unreadable text may hold a selected event: it looks like a part of an event, and does not show
@@ -145,5 +147,5 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 	if !p.Mismatch || starts > 0 || bare[0] == '{' && !isOneValue(text) || slices.ContainsFunc(eventMembers, func(m string) bool { return count(m) > 0 }) {
 		return mentions || count(`","verb":"`) < max(starts, 1)
 	}
-	return mentions && secretPath.Match(bare)
+	return mentions && (secretPath.Match(bare) || respelledEvent.Match(bare))
 }

@@ -23,8 +23,11 @@ var (
 // finalStage shows that unnamed cells are the fields of an event.
 const finalStage = "ResponseComplete"
 
-// insightsField starts each field in the text output of Logs Insights.
-const insightsField = "RESULTS\t"
+// These start each field, and the original line, in the text output of Logs Insights.
+const (
+	insightsField   = "RESULTS\t"
+	insightsMessage = insightsField + "@message\t"
+)
 
 // A lineCell is a JSON value in a line, with the name in label=value if it has one.
 type lineCell struct{ label, value []byte }

@@ -10,7 +10,7 @@ import (
 var (
 	// eventField matches the folded name of a field of an event, or of a copy of one. Clients choose what those contain.
 	eventField = regexp.MustCompile(`(request|response)(object|uri|status|body)|useragent|annotations|objectref|auditid|impersonated|` +
-		`sourceips|protopayload|user(extra|groups|uid)|^user$|(name|url|uri)$`)
+		`sourceips|protopayload|user(extra|groups|uid)|^(user|highlight)$|(name|url|uri)$`)
 	// auditField matches the folded names that only audit logs have.
 	auditField = regexp.MustCompile(`auditid$|objectref|requesturi$|stagetimestamp$|protopayload`)
 	// lineField matches the folded names under which log stores keep the original line.
@@ -25,7 +25,8 @@ type fieldName struct {
 	isEventField  bool
 	isAuditField  bool
 	identifies    recordKind
-	siblingPrefix string // folded, of the other fields of what it identifies
+	isOwnField    bool   // an audit field that is not inside another field of an event
+	siblingPrefix string // folded, of the other fields of its event or entry
 }
 
 type recordKind int
@@ -50,7 +51,11 @@ func fold(name string) string {
 
 func classify(raw string) *fieldName {
 	folded := fold(raw)
-	name := &fieldName{raw: raw, folded: folded, isEventField: eventField.MatchString(folded), isAuditField: auditField.MatchString(folded)}
+	name := &fieldName{raw: raw, folded: folded, isEventField: eventField.MatchString(folded)}
+	if at := auditField.FindStringIndex(folded); at != nil {
+		name.isAuditField, name.siblingPrefix = true, folded[:at[0]]
+		name.isOwnField = !eventField.MatchString(name.siblingPrefix)
+	}
 	if match := identifier.FindStringSubmatch(folded); match != nil && !eventField.MatchString(match[1]) {
 		name.identifies, name.siblingPrefix = loggingEntry, match[1]
 		if match[2] != "" {

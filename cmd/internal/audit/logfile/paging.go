@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -14,28 +15,31 @@ import (
 
 // These match folded paths in a page, which is an object around a list of records.
 var (
-	tokenPath = regexp.MustCompile(`(next(page|forward)?token|pagetoken|skiptoken|continuationtoken|nextlink|nextcursor|linksnext|pageafter)$|^(cursor|next|metadatacontinue)$`)
-	totalPath = regexp.MustCompile(`(hitstotal(value)?|recordsmatched|total(rows|results|count)|numfound)$|^total$`)
+	tokenPath = regexp.MustCompile(`(next(page|forward)?token|pagetoken|skiptoken|continuationtoken|nextlink|nextcursor|linksnext|pageafter)$|^(meta|metadata|paging|pagination)?(cursor|next|continue)$`)
+	totalPath = regexp.MustCompile(`(hitstotal(value)?|recordsmatched|total(rows|results|count)|numfound)$|^(meta|metadata|paging|pagination)?total(value)?$`)
 	// partialValue matches a path and its value.
 	partialValue = regexp.MustCompile(`(timedout|ispartial|hasmore|truncated)=true$|totalrelation=gte$|shardsfailed=[1-9]|^status=(Running|Scheduled|Timeout|Cancelled|Failed)$|^errorcode=PartialError$`)
 
-	scalarMember = regexp.MustCompile(`"([\w@.$]+)"\s*:\s*("[^"]*"|[\w.]+)`)
+	// pagePiece matches a brace, or a member whose value is a scalar or starts an object.
+	pagePiece    = regexp.MustCompile(`"([^"]+)"\s*:\s*("[^"]*"|[\w.]+|\{)|[{}]`)
 	recordsStart = regexp.MustCompile(`"(items|records|events|entries)"\s*:\s*\[`)
 	pageBreak    = regexp.MustCompile(`\}\s*,?\s*\{`)
 )
 
+const deepestPageMember = 3
+
 // paging is what the pages of one input say about the whole result.
 type paging struct {
-	rows, total int64
-	hasToken    bool // the last page names a next one
-	isPartial   bool
+	rows      int64
+	totals    map[int64]bool // the pages of one query have the same
+	hasToken  bool           // the last page names a next one
+	isPartial bool
 }
 
 // members notes those of a page, down to a small depth.
 func (p *paging) members(object []byte, path string, depth int) {
-	const deepest = 3
 	for name, value := range jsonscan.Members(object) {
-		if value[0] == '{' && depth < deepest {
+		if value[0] == '{' && depth < deepestPageMember {
 			p.members(value, path+fold(string(name)), depth+1)
 		} else if value[0] != '{' && value[0] != '[' {
 			p.note(path+fold(string(name)), unquote(value))
@@ -49,9 +53,39 @@ func (p *paging) note(path, value string) {
 		p.hasToken = p.hasToken || !isPlaceholder(value)
 	case totalPath.MatchString(path):
 		total, _ := strconv.ParseFloat(value, 64) // any other value is no total
-		p.total = max(p.total, int64(total))
+		p.addTotal(int64(total))
 	case partialValue.MatchString(path + "=" + value):
 		p.isPartial = true
+	}
+}
+
+func (p *paging) addTotal(total int64) {
+	if p.totals == nil {
+		p.totals = map[int64]bool{}
+	}
+	p.totals[max(total, 0)] = true
+}
+
+// textLine notes a line of the AWS CLI's text output.
+func (p *paging) textLine(line []byte) {
+	label, rest, _ := bytes.Cut(line, []byte{'\t'})
+	switch string(label) {
+	case "EVENTS":
+		p.hasToken = false
+	case "NEXTTOKEN":
+		p.note("nexttoken", string(rest))
+	case "RESULTS":
+		if bytes.HasPrefix(line, []byte(insightsMessage)) {
+			p.rows++
+		}
+	case "STATISTICS": // sorted by name, so recordsMatched and recordsScanned are last
+		if numbers := bytes.Fields(rest); len(numbers) > 1 {
+			p.note("recordsmatched", string(numbers[len(numbers)-2]))
+		}
+	default:
+		if len(line) <= len("Scheduled") {
+			p.note("status", string(line))
+		}
 	}
 }
 
@@ -61,15 +95,26 @@ func (p *paging) between(text []byte) {
 		if i > 0 && recordsStart.MatchString(part) { // the next page
 			p.hasToken = false
 		}
-		for _, match := range scalarMember.FindAllStringSubmatch(part, -1) {
-			p.note(fold(match[1]), unquote([]byte(match[2])))
+		var parents []string
+		for _, piece := range pagePiece.FindAllStringSubmatch(part, -1) {
+			switch name, value := fold(piece[1]), piece[2]; {
+			case piece[0] == "}":
+				parents = parents[:max(len(parents)-1, 0)]
+			case piece[0] == "{", value == "{":
+				parents = append(parents, name)
+			case len(parents) <= deepestPageMember+1:
+				p.note(strings.Join(parents, "")+name, unquote([]byte(value)))
+			}
 		}
 	}
 }
 
 // add adds a section of the input.
 func (p *paging) add(section paging, isLast bool) {
-	p.rows, p.total = p.rows+section.rows, max(p.total, section.total)
+	p.rows += section.rows
+	for total := range section.totals {
+		p.addTotal(total)
+	}
 	p.isPartial = p.isPartial || section.isPartial
 	if isLast {
 		p.hasToken = section.hasToken
@@ -78,9 +123,13 @@ func (p *paging) add(section paging, isLast bool) {
 
 // shortfall says why the input is not the whole result, or returns "".
 func (p *paging) shortfall(events int64) string {
+	var matched int64
+	for total := range p.totals {
+		matched += total
+	}
 	switch rows := max(p.rows, events); {
-	case p.total > rows:
-		return fmt.Sprintf("has %d of the %d records that its query matched", rows, p.total)
+	case matched > rows:
+		return fmt.Sprintf("has %d of the %d records that its query matched", rows, matched)
 	case p.hasToken:
 		return "ends with the token of a next page"
 	case p.isPartial:

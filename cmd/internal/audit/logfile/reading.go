@@ -26,6 +26,9 @@ const (
 	original
 )
 
+// mostReadings bounds the work for one record.
+const mostReadings = 64
+
 // A reading is one way to take a record for an event.
 type reading struct {
 	origin
@@ -41,7 +44,6 @@ type reading struct {
 // choose returns the event that a record stands for. Its other readings must be copies of that event, or of something
 // inside that event's fields.
 func choose(readings []reading, names nameCache) (reading, error) {
-	const mostReadings = 64
 	if len(readings) > mostReadings {
 		return reading{}, errors.New("two readings are possible: a record has many events, but is not a list")
 	}
@@ -111,6 +113,9 @@ func (r *reading) agrees(other *reading, names nameCache) bool {
 	a, b := r.event(names), other.event(names)
 	if other.form == incomplete && r.isInLineField() { // a store can have fields of its own by these names
 		b.AuditID, b.UserAgent = "", ""
+	}
+	if !slices.Contains(stages, b.Stage) { // such as the stage of a deployment
+		b.Stage = ""
 	}
 	ours, theirs := facts(&a), facts(&b)
 	for i := range ours {

@@ -76,11 +76,12 @@ func isOriginal(members []member) bool {
 }
 
 // lostField names what a decoded event must have had to succeed, or returns "". kube-apiserver itself logs an empty verb
-// when it refuses an unknown HTTP method.
+// for an unknown HTTP method, which it refuses or passes to a proxy.
 func lostField(e *event.Event) string {
 	wasRefused := e.ResponseStatus != nil && e.ResponseStatus.Code >= 400
+	wasProxied := e.ObjectRef != nil && e.ObjectRef.Subresource == "proxy"
 	switch {
-	case wasRefused, e.Stage == event.RequestReceived:
+	case wasRefused, wasProxied, e.Stage == event.RequestReceived:
 		return ""
 	case e.Verb == "":
 		return "verb"
@@ -113,7 +114,7 @@ func (f *fields) event() event.Event {
 		APIGroup: f.word("objectrefapigroup"), APIVersion: f.word("objectrefapiversion"), Resource: f.word("objectrefresource"),
 		Subresource: f.word("objectrefsubresource"), Namespace: objectName("objectrefnamespace"), Name: objectName("objectrefname"), UID: f.word("objectrefuid"),
 	}
-	if object.Resource != "" {
+	if object.Resource != "" || object.Name != "" {
 		e.ObjectRef = &object
 	}
 	if code := f.number("responsestatuscode", "httpstatuscode"); code != 0 {

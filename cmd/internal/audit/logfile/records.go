@@ -6,7 +6,10 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/base64"
 	"errors"
+	"regexp"
 	"slices"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -66,6 +69,9 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		r.refuse(s.err)
 		return
 	}
+	if slices.ContainsFunc(s.readings, func(r reading) bool { return r.form >= rebuilt }) { // it may be a copy of one of their fields
+		s.readings = append(s.readings, s.fragments...)
+	}
 	if len(s.readings) > 0 {
 		if chosen, err := choose(s.readings, r.names); err != nil {
 			r.refuse(err)
@@ -76,14 +82,17 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		return
 	}
 	before, rowsBefore, hadToken := r.results, r.rows, r.hasToken
-	r.hasToken = false // if this is a page, it is the one that the token named
-	var longest int64
+	r.hasToken = false            // if this is a page, it is the one that the token named
+	var longest, withEvents int64 // lengths of lists; one without events can be a histogram or a schema
 	for _, list := range s.lists {
-		rows := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}
+		rows, earlier := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}, r.results
 		for element := range jsonscan.Elements(list.array) {
 			if rows.read(element); r.stopped {
 				return
 			}
+		}
+		if r.results > earlier {
+			withEvents = max(withEvents, rows.count)
 		}
 		if longest = max(longest, rows.count); !isWholeArray(list.array) {
 			r.refuse(envelope.ErrSyntax)
@@ -91,10 +100,13 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	}
 	hasEvents := r.results > before
 	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
-		r.rows = max(r.rows, rowsBefore+longest)
+		r.rows = max(r.rows, rowsBefore+cmp.Or(withEvents, longest))
 		r.members(text, "", 0)
 	} else if !hasEvents {
 		r.hasToken = hadToken
+		if at.depth == 0 && len(membersOf(text, r.names)) == 1 { // Cloud Logging omits an empty list
+			r.members(text, "", 0)
+		}
 	}
 	switch {
 	case hasEvents, s.isOtherService:
@@ -114,9 +126,18 @@ func isWholeArray(array []byte) bool {
 	return string(bytes.Trim(rest, ", \t\r\n")) == "]"
 }
 
-// hasEncodedData reports whether text has gzip data or an event in base64.
+// encodedObject matches the start of a JSON object in base64.
+var encodedObject = regexp.MustCompile(`eyJ[A-Za-z0-9+/\r\n]+`)
+
+// hasEncodedData reports whether text has gzip data, an event or a Cloud Logging entry in base64.
 func hasEncodedData(text []byte) bool {
-	return slices.ContainsFunc([]string{envelope.GzipString, "eyJraW5kIjoiRXZlbnQi"}, func(start string) bool { return bytes.Contains(text, []byte(start)) })
+	if bytes.Contains(text, []byte(envelope.GzipString)) || bytes.HasPrefix(text, []byte(envelope.GzipString[1:])) {
+		return true
+	}
+	return slices.ContainsFunc(encodedObject.FindAll(text, mostReadings), func(encoded []byte) bool {
+		decoded, _ := base64.RawStdEncoding.AppendDecode(nil, encoded) // its start is enough
+		return bytes.HasPrefix(decoded, []byte(`{"kind":"Event"`)) || eventTrace.Match(decoded)
+	})
 }
 
 // A rowReader reads the elements of one list.

@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"archive/zip"
 	"bytes"
 	"encoding/csv"
 	"encoding/json"
@@ -34,7 +35,7 @@ func TestStreamCrossesItsWindow(t *testing.T) {
 	require.NoError(t, reader.stream(iotest.HalfReader(strings.NewReader(text))))
 	require.NoError(t, refusal)
 	require.Equal(t, events, found)
-	require.Equal(t, paging{rows: events + 1, total: 99, hasToken: true}, reader.paging)
+	require.Equal(t, paging{rows: events + 1, totals: map[int64]bool{99: true}, hasToken: true}, reader.paging)
 	require.ErrorIs(t, reader.stream(io.MultiReader(strings.NewReader("{}"), iotest.ErrReader(os.ErrClosed))), os.ErrClosed)
 	require.ErrorIs(t, reader.stream(strings.NewReader(strings.Repeat(`{"a":`, 1000))), errTooDeep)
 }
@@ -137,6 +138,36 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 	held[count-500][1] = held[count-500][1][:120]
 	r, _ := scan(csvOf(held, ','))
 	require.EqualValues(t, 1, r.Relevant, "a line that was cut before its URI")
+}
+
+func TestNestedArchivesShareOneLimit(t *testing.T) {
+	archive := func(name, content string, files int) string {
+		var text strings.Builder
+		writer := zip.NewWriter(&text)
+		for range files { // a Builder does not fail
+			file, _ := writer.CreateHeader(&zip.FileHeader{Name: name})
+			_, _ = io.WriteString(file, content)
+		}
+		_ = writer.Close()
+		return text.String()
+	}
+	const pathLength, inner = 200 * memberPathLength, 20
+	r, _ := scanText(t, archive(strings.Repeat("a", pathLength), archive("b", "", inner), maxArchiveMembers/200/inner))
+	require.ErrorContains(t, r.Err, "at most 100000 files")
+}
+
+func TestReadingsOfOneRecordAreBounded(t *testing.T) {
+	record := "{"
+	for i := range 4 * mostReadings {
+		record += fmt.Sprintf(`"a%dauditID":"1",`, i)
+	}
+	s := search{names: nameCache{}}
+	s.value(closed([]byte(record)), origin{})
+	require.Equal(t, mostReadings+1, len(s.readings))
+}
+
+func TestUnfoldedSuffix(t *testing.T) {
+	require.Equal(t, "io/a-b_", unfoldedSuffix("annotations."+strings.Repeat("-", 1<<20)+"é.io/a-b_", len("ioab")))
 }
 
 func TestParseTime(t *testing.T) {

@@ -149,6 +149,7 @@ type scan struct {
 	total       int64       // 0 if an input has no known size
 	filter      *filter
 	results     []*Result
+	members     int // of the archive that is being read
 	report      func(format string, a ...any)
 }
 

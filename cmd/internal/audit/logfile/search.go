@@ -31,6 +31,12 @@ func (o origin) path() string { return "." + strings.TrimPrefix(o.place, ".") }
 
 func (o origin) child(step string) origin { return origin{o.place + step, o.cluster, o.depth + 1} }
 
+// copyOf is the origin of a copy of a value. Each MiB counts as a level, so that maxDepth also bounds the memory of nested copies.
+func (o origin) copyOf(value []byte) origin {
+	o.depth += len(value) >> 20
+	return o
+}
+
 func (o origin) isInLineField() bool {
 	return lineField.MatchString(fold(o.place[strings.LastIndexByte(o.place, '.')+1:]))
 }
@@ -45,6 +51,7 @@ type recordList struct {
 type search struct {
 	names          nameCache
 	readings       []reading
+	fragments      []reading // objects with the fields of an event, but without its audit ID
 	lists          []recordList
 	hasAuditFields bool
 	isOtherService bool // of Cloud Logging
@@ -68,7 +75,7 @@ func (s *search) value(value []byte, at origin) {
 	case value[0] == '[':
 		s.array(value, at, nil)
 	case value[0] == '"' && mayHoldEvent(value):
-		s.text(bytes.TrimSpace(jsonscan.AppendText(make([]byte, 0, len(value)), value)), at)
+		s.text(bytes.TrimSpace(jsonscan.AppendText(make([]byte, 0, len(value)), value)), at.copyOf(value))
 	}
 }
 
@@ -88,17 +95,22 @@ func (s *search) object(object []byte, at origin) {
 	columns := columnsAmong(members)
 	first := len(s.readings)
 	for _, m := range members {
-		isNew := !slices.ContainsFunc(s.readings[first:], func(r reading) bool { return r.prefix == m.name.siblingPrefix })
-		if m.name.identifies != 0 && isNew && hasValue(m.value) {
+		if m.name.identifies == 0 || !hasValue(m.value) || len(s.readings) > mostReadings {
+			continue
+		}
+		if !slices.ContainsFunc(s.readings[first:], func(r reading) bool { return r.prefix == m.name.siblingPrefix }) {
 			s.read(object, members, m.name, at)
 		}
+	}
+	if i := slices.IndexFunc(members, func(m member) bool { return m.name.isOwnField && hasValue(m.value) }); i >= 0 && len(s.readings) == first {
+		s.fragments = append(s.fragments, reading{origin: at, form: incomplete, err: errNoEvent, members: members, prefix: members[i].name.siblingPrefix})
 	}
 	for _, m := range members {
 		switch {
 		case m.name.isEventField:
 			s.hasAuditFields = s.hasAuditFields || hasValue(m.value) && (m.name.isAuditField || len(s.readings) == 0 && mayHoldEvent(m.value))
 		case isIndex(m.name.raw) && isIndex(members[0].name.raw): // a list that has its indexes for names
-			s.lists = append(s.lists, recordList{origin: at, array: slices.Concat([]byte("["), m.value, []byte("]"))})
+			s.lists = append(s.lists, recordList{origin: at.copyOf(m.value), array: slices.Concat([]byte("["), m.value, []byte("]"))})
 		case m.value[0] == '[' && isRows(m.name):
 			s.array(m.value, at.child("."+m.name.raw), columns)
 		case m.value[0] == '{', m.value[0] == '[', mayHoldEvent(m.value):
@@ -145,7 +157,7 @@ func (s *search) array(array []byte, at origin, columns []string) {
 	if columns != nil {
 		s.lists = append(s.lists, recordList{at, array, columns})
 	} else if object := pairsAsObject(array); object != nil {
-		s.object(object, at.child("[]"))
+		s.value(object, at.child("[]").copyOf(object))
 	} else if cells := unnamedCells(array); cells != nil {
 		s.cells(cells, at.child("[]"))
 	} else {

@@ -228,6 +228,9 @@ func (c *section) narrowedOut(text []byte) bool {
 
 // pass counts a record that need not be decoded.
 func (c *section) pass(record []byte) {
+	if c.result.Shape.Format == Text {
+		c.records.textLine(record)
+	}
 	if c.extractor.Events++; c.clusters {
 		c.enter(clusterOf(record))
 	}
@@ -242,7 +245,8 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 	}
 	if format == Text && !isIndentedString(line) {
 		line = undecorated(line)
-		isOtherField := bytes.HasPrefix(line, []byte(insightsField)) && !bytes.HasPrefix(line, []byte(insightsField+"@message\t"))
+		c.records.textLine(line)
+		isOtherField := bytes.HasPrefix(line, []byte(insightsField)) && !bytes.HasPrefix(line, []byte(insightsMessage))
 		if c.extractor.Lines++; isOtherField || c.records.line(line) {
 			return
 		}
