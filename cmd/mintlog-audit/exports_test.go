@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"strings"
@@ -91,6 +92,8 @@ func TestRefusedRecords(t *testing.T) {
 		}
 		return marshal(record)
 	}
+	encryptedZip := []byte(zipOf(get, patch))
+	encryptedZip[bytes.LastIndex(encryptedZip, []byte("PK\x01\x02"))+8] |= 1 // a flag in the central directory
 	damagedTar := auditlog.Gzip(tarOf(get))
 	for name, c := range map[string]struct{ export, cause string }{
 		"two events":                       {`{"a":` + get + `,"b":` + quote(decoyLine) + "}", "two readings are possible"},
@@ -123,6 +126,10 @@ func TestRefusedRecords(t *testing.T) {
 		"nested copies":                    {`{"a":` + get + "}\n" + strings.Repeat(`{"0":`, 60) + `"` + strings.Repeat("x", 1<<20) + `"` + strings.Repeat("}", 60), "nested too deeply"},
 		"an entry after plain lines":       {get + "\n" + `{"protopayload_auditlog":{"methodName":"io.k8s.core.v1.secrets.get"}}` + "\n", "could hold Secret requests"},
 		"a tar cut between files":          {strings.TrimSuffix(tarOf(get), strings.Repeat("\x00", 1024)), "unexpected EOF"},
+		"the same event at another time":   {`{"a":` + get + `,"b":` + strings.ReplaceAll(get, "2026-05-04T", "2026-05-05T") + "}", "two readings are possible"},
+		"no API group":                     {strings.Replace(without(), "/api/v1/", "/apis/example.com/v1/", 1), "no objectRef.apiGroup"},
+		"a damaged list":                   {`{"hits":[{"a":` + patch + `};{"a":` + get + "}]}", "invalid JSON"},
+		"an encrypted file":                {string(encryptedZip), "encrypted"},
 		"a cut archive":                    {damagedTar[:len(damagedTar)-4], "unexpected EOF"},
 		"two joined archives":              {tarOf(patch) + tarOf(get), "follows the end"},
 		"deep archives":                    {tarOf(tarOf(tarOf(tarOf(get)))), "nested at most 3"},
@@ -134,6 +141,27 @@ func TestRefusedRecords(t *testing.T) {
 			assert.NotContains(t, out, "audit policy")
 		})
 	}
+}
+
+func TestDryRunInFlattenedBody(t *testing.T) {
+	line := auditlog.Line(request(3, "cy", "delete", "orders-db", ""), `{"dryRun":["All"]}`)
+	rows := func(export string) []string {
+		out, err := run(t, whoDB+" -o json", get+"\n", export+"\n")
+		require.NoError(t, err)
+		return jsonRow.FindAllString(out, -1)
+	}
+	require.NotEqual(t, rows(line), rows(strings.Replace(line, "All", "", 1)))
+	assert.Equal(t, rows(line), rows(marshal(flatten(parse(line), ".", false))))
+}
+
+func TestEntriesOfOtherServicesAreIgnored(t *testing.T) {
+	entry := func(user string) string {
+		return `{"result":` + loggingEntry(request(len(user), user, "get", "orders-db", ""), "") + "}\n"
+	}
+	out, err := run(t, whoDB+" --strict", entry("ben")+strings.Replace(entry(decoyUser), `"k8s.io"`, `"example.com"`, 1))
+	require.NoError(t, err)
+	assert.Contains(t, out, " ben ")
+	assert.NotContains(t, out, decoyUser)
 }
 
 func TestUnknownHTTPMethodIsNoDamage(t *testing.T) {
@@ -164,6 +192,7 @@ func TestUnreadInputIsNotCovered(t *testing.T) {
 		"a leading token":  {[]string{`{"nextToken":"a","events":[` + cloudWatch + `],"searchedLogStreams":[{"a":1},{"a":2}]}`}, "next page"},
 		"a page in a page": {[]string{`{"pages":[{"data":[` + line + `],"nextToken":"a"}]}`}, "next page"},
 		"an empty page":    {[]string{line, `{"events":[],"nextToken":"a"}`}, "next page"},
+		"a timeout":        {[]string{`{"timed_out":true,"hits":{"hits":[{"_source":` + line + "}]}}"}, "partial result"},
 		"only a token":     {[]string{line, `{"nextPageToken":"a"}`}, "next page"},
 		"an EventList":     {[]string{`{"kind":"EventList","metadata":{"continue":"a"},"items":[` + line + "]}"}, "next page"},
 		"a nested token":   {[]string{`{"events":[` + line + `],"meta":{"took":{},"page":{"after":"a"}}}`}, "next page"},

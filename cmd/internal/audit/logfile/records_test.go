@@ -138,6 +138,9 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 	held[count-500][1] = held[count-500][1][:120]
 	r, _ := scan(csvOf(held, ','))
 	require.EqualValues(t, 1, r.Relevant, "a line that was cut before its URI")
+	flat[count-500] = flat[count-500][:5]
+	r, _ = scan(csvOf(flat, ','))
+	require.EqualValues(t, 1, r.Relevant, "a row that was cut before its resource")
 }
 
 func TestNestedArchivesShareOneLimit(t *testing.T) {
