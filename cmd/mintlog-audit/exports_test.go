@@ -130,6 +130,8 @@ func TestRefusedRecords(t *testing.T) {
 		"no API group":                     {strings.Replace(without(), "/api/v1/", "/apis/example.com/v1/", 1), "no objectRef.apiGroup"},
 		"a damaged list":                   {`{"hits":[{"a":` + patch + `};{"a":` + get + "}]}", "invalid JSON"},
 		"an encrypted file":                {string(encryptedZip), "encrypted"},
+		"an altered decision":              {strings.Replace(without(), `"allow"`, `"Allow"`, 1), "must be allow or forbid"},
+		"an entry's altered decision":      {`{"a":` + strings.Replace(loggingEntry(request(2, "ben", "get", "orders-db", ""), ""), `"allow"`, `"Allow"`, 1) + "}", "must be allow or forbid"},
 		"a cut archive":                    {damagedTar[:len(damagedTar)-4], "unexpected EOF"},
 		"two joined archives":              {tarOf(patch) + tarOf(get), "follows the end"},
 		"deep archives":                    {tarOf(tarOf(tarOf(tarOf(get)))), "nested at most 3"},

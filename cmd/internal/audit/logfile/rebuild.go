@@ -124,7 +124,7 @@ func (f *fields) event() event.Event {
 		}
 	}
 	for key, values := range f.entries("annotations", knownAnnotations) {
-		e.Annotations[key] = unquote(values[0])
+		e.Annotations[key] = strings.TrimSpace(unquote(values[0]))
 	}
 	if strings.HasPrefix(e.Verb, "delete") && f.hasDryRunOption() {
 		e.Annotations[event.DryRunAnnotation] = "true"
@@ -193,10 +193,17 @@ func contradictsURI(e *event.Event) bool {
 	return !isKnownVerb || e.ObjectRef.Resource != "secrets" || differs(inURI[1], e.ObjectRef.Namespace) || differs(inURI[2], e.ObjectRef.Name)
 }
 
+// checkDecision fails for an altered value, which would make a request look refused.
+func (f *fields) checkDecision(decision string) {
+	if !slices.Contains([]string{"", "allow", "forbid"}, decision) {
+		f.fail("%s must be allow or forbid", event.DecisionAnnotation)
+	}
+}
+
 // rebuildEvent returns the event in kube-apiserver's spelling.
 func (f *fields) rebuildEvent() ([]byte, error) {
 	e := f.event()
-	if f.err != nil {
+	if f.checkDecision(e.Annotations[event.DecisionAnnotation]); f.err != nil {
 		return nil, f.err
 	}
 	if name := lacking(&e); name != "" {
@@ -222,7 +229,7 @@ func (f *fields) rebuildEntry() (text []byte, err error) {
 	id, at, resource := f.word("operationid", "insertid"), f.time("timestamp"), f.word("protopayloadresourcename")
 	code := f.number("protopayloadstatuscode")
 	decision := f.word("labels" + fold(event.DecisionAnnotation))
-	if decision == "" && f.wasGranted() {
+	if f.checkDecision(decision); decision == "" && f.wasGranted() {
 		decision = "allow"
 	}
 	const unauthenticated = 16
