@@ -2,6 +2,7 @@ package archive
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -57,9 +58,12 @@ func (c *checker) proveEnd(source rowSource) (doubts []Doubt, err error) {
 			highest[l.series] = max(highest[l.series], l.number)
 		}
 	}
-	for series, number := range parseWatermark(p.first).batches {
+	batches := parseWatermark(p.first).batches
+	for i, series := range slices.Sorted(maps.Keys(batches)) {
 		day := startOf(series)
-		if inRange := day.Before(c.Until) && day.Add(oneDay).After(c.Kept); inRange && highest[series] < number {
+		namesEarlier := i == 0 && len(batches) > 1 // even after Until: only its first seal shows which days came before
+		isNeeded := (day.Before(c.Until) || namesEarlier) && day.Add(oneDay).After(c.Kept)
+		if isNeeded && highest[series] < batches[series] {
 			return unproven("it lacks batches of " + dayOf(series) + " that the watermark names; export whole UTC days"), nil
 		}
 	}
@@ -69,7 +73,12 @@ func (c *checker) proveEnd(source rowSource) (doubts []Doubt, err error) {
 			runs = append(runs, parseWatermark(r).Run)
 		}
 	}
-	for _, hole := range coverage.NewWatermarks(runs, time.Time{}).Holes() {
+	marks := coverage.NewWatermarks(runs, time.Time{})
+	// An export that begins in a hole lacks the run before it. The number of a series shows since when probes were sent.
+	if slices.ContainsFunc(runs, func(r coverage.Run) bool { return time.Unix(r.Series, 0).Before(c.Kept) }) {
+		marks.RequiredFrom = earliest(marks.RequiredFrom, c.Kept)
+	}
+	for _, hole := range marks.Holes() {
 		if hole.From.Before(c.Until) && hole.Until.After(c.Kept) {
 			doubts = append(doubts, DoubtOfHole(hole))
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -164,6 +165,56 @@ func TestExportEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := VerifyOptions{Keys: []ed25519.PublicKey{testKey.Public().(ed25519.PublicKey)}, Now: time.Now(), Until: c.until}
 			verdict, err := VerifyExport(DefaultCluster, bytes.NewReader([]byte(c.rows)), o)
+			require.NoError(t, err)
+			var reasons []Reason
+			for _, d := range verdict.Doubts {
+				reasons = append(reasons, d.Reason)
+			}
+			assert.Equal(t, c.want, reasons)
+			assert.Empty(t, verdict.Differences)
+		})
+	}
+}
+
+// Each export has one genuine watermark, which need not be the one that was filed at its end.
+func TestExportWithOneWatermark(t *testing.T) {
+	t.Parallel()
+	v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+	until := time.Now().UTC().Truncate(oneDay)
+	since := until.Add(-2 * oneDay)
+	startArchiver(t, ArchiverOptions{Archive: v.archive(), Stream: s})
+	archiveMint := func(i int, at time.Time) []row {
+		require.NoError(t, s.Publish(t.Context(), []event.Event{auditlog.At(mintEvent(i), at)}))
+		settled(t, s)
+		return export(t, v)
+	}
+	firstDay := archiveMint(0, since.Add(12*time.Hour))
+	whole := archiveMint(1, until.Add(-12*time.Hour))
+	heads, _, err := NewestSeals(t.Context(), s)
+	require.NoError(t, err)
+	atEnd := newestBatches(heads)
+	daysLater := map[string]int{until.Format(time.DateOnly) + "/a": 1, until.Add(oneDay).Format(time.DateOnly) + "/b": 1}
+	run := func(began time.Time, first int64, from time.Time) coverage.Run {
+		return coverage.Run{Series: began.Unix(), First: first, Last: 9000, From: from, Until: until.Add(2 * oneDay)}
+	}
+	earlier, inside := since.Add(-oneDay), since.Add(time.Hour)
+	for name, c := range map[string]struct {
+		rows []row
+		mark watermark
+		want []Reason
+	}{
+		"whole":                           {whole, watermark{run(earlier, 1, earlier), atEnd}, nil},
+		"without the last day":            {firstDay, watermark{run(earlier, 1, earlier), atEnd}, []Reason{ReasonUnprovenEnd}},
+		"a later watermark hides the cut": {firstDay, watermark{run(earlier, 1, earlier), daysLater}, []Reason{ReasonUnprovenEnd}},
+		"it begins in a hole":             {whole, watermark{run(earlier, 500, inside), atEnd}, []Reason{ReasonNoProbe}},
+		"it begins before the upgrade":    {whole, watermark{run(inside, 2, inside.Add(time.Minute)), atEnd}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := marshal(c.mark.row(DefaultCluster, testKey, until))
+			for _, r := range c.rows {
+				file = append(file, marshal(r)...)
+			}
+			verdict, err := VerifyExport(DefaultCluster, bytes.NewReader(file), later(VerifyOptions{Keys: publicKeys(testKey), Kept: since, Until: until}))
 			require.NoError(t, err)
 			var reasons []Reason
 			for _, d := range verdict.Doubts {
