@@ -169,3 +169,30 @@ Covered`, out)
 		}
 	})
 }
+
+// A probedCluster has a complete archive without requests, whose watermark is half a minute old.
+type probedCluster struct{ fixedView }
+
+func (probedCluster) Archive() (audit.Source, error)  { return probedArchive{}, nil }
+func (probedCluster) ReadSeals(context.Context) error { return nil }
+
+type probedArchive struct{ audit.Source }
+
+func (probedArchive) Requests(_ context.Context, q audit.RequestQuery, _ audit.Collector) (audit.Coverage, error) {
+	return audit.Coverage{End: q.Now.Add(-30 * time.Second)}, nil
+}
+
+func TestMintInTransit(t *testing.T) {
+	search := func(minted time.Time) error {
+		c := Command(probedCluster{fixedView{accounts: []*audit.Account{{Namespace: "shop", Name: "orders.app", Hashed: true, Entries: []audit.Entry{
+			{Entry: coverage.Entry{Operation: ledger.Mint, At: minted}, Pending: true},
+			{Entry: coverage.Entry{Operation: ledger.Mint, At: at(1), By: "jane"}},
+		}}}}})
+		c.SetArgs([]string{"jane", "--exit-code"})
+		c.SetOut(&bytes.Buffer{})
+		c.SetErr(&bytes.Buffer{})
+		return c.Execute()
+	}
+	assert.EqualError(t, search(time.Now().Add(-10*time.Second)), "--exit-code: the search is incomplete", "it may be the user's")
+	assert.NoError(t, search(time.Now().Add(time.Minute)), "it followed the start of the search")
+}

@@ -139,13 +139,20 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 	}
 	for _, a := range accounts {
 		s.noteNames(a)
-		if h := a.Entries; len(h) > 0 && h[0].Operation == ledger.Mint && h[0].Pending && !coverage.InTransit(h[0].At, s.watermark) {
+		if h := a.Entries; len(h) > 0 && s.awaitsName(h[0]) {
 			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
 	}
 	s.Accounts = accounts
 	s.Notes = append(s.Notes, fmt.Sprintf("Accounts checked in the Credential view: %d.", len(accounts)))
 	return nil
+}
+
+// awaitsName reports whether an entry is a mint that may yet turn out to be the subject's. One from before the search
+// counts even after the watermark, because the history already shows that somebody holds its password.
+func (s *Search) awaitsName(entry audit.Entry) bool {
+	followsSearch := !s.watermark.IsZero() && entry.At.After(s.Now)
+	return entry.Operation == ledger.Mint && entry.Pending && !followsSearch
 }
 
 // noteNames looks for the subject in an account's history.
