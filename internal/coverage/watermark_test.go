@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -77,6 +78,7 @@ func TestUnprobed(t *testing.T) {
 		"a fast clock":                        {runs: []Run{run(1, 1, 60, -5)}, required: ago(60), watermark: now},
 		"accepted":                            {runs: broken, required: ago(60), gaps: []gap.Gap{accepted}, watermark: ago(1)},
 		"replayed":                            {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(39.5), Until: ago(30.5), ClosedAt: now}}, watermark: ago(1)},
+		"replayed for the projector only":     {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: gap.Projector, From: ago(40), Until: ago(30), ClosedAt: now}}, overdue: []Span{hole}, watermark: ago(1)},
 		"replayed in part":                    {runs: broken, required: ago(60), gaps: []gap.Gap{{Source: "file:a", From: ago(35), Until: ago(30), ClosedAt: now}}, overdue: []Span{hole}, watermark: ago(1)},
 		"asked about its last seconds":        {runs: []Run{run(1, 1, 60, 40), run(1, 90, 0.5, 0.2)}, required: ago(60), readFrom: ago(1), overdue: []Span{{From: ago(40), Until: ago(0.5)}}, watermark: ago(0.2)},
 		"earlier runs were not read":          {runs: broken[1:], required: ago(60), readFrom: ago(20), watermark: ago(1)},
@@ -92,6 +94,41 @@ func TestUnprobed(t *testing.T) {
 			}
 			assert.Equal(t, c.overdue, overdue)
 			assert.Equal(t, c.watermark, watermark)
+		})
+	}
+}
+
+func TestInTransit(t *testing.T) {
+	assert.True(t, InTransit(now.Add(time.Second), now))
+	assert.True(t, InTransit(now.Add(-time.Second), now), "the clocks may differ")
+	assert.False(t, InTransit(now.Add(-time.Minute), now))
+	assert.False(t, InTransit(now, time.Time{}), "without a watermark")
+}
+
+// Answers leave probes out, so a request that can change something must not pass for one.
+func TestProbeOf(t *testing.T) {
+	probe := Probe{Series: 7, Number: 3, Closes: true}
+	for name, c := range map[string]struct {
+		alter   func(*event.Event)
+		isProbe bool
+	}{
+		"as sent":          {func(*event.Event) {}, true},
+		"no dry run":       {func(e *event.Event) { e.RequestURI = "/" }, false},
+		"a deletion":       {func(e *event.Event) { e.Verb = "delete" }, false},
+		"another Secret":   {func(e *event.Event) { e.ObjectRef.Name = "orders.app.account" }, false},
+		"another audit ID": {func(e *event.Event) { e.AuditID += " x" }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := event.Event{
+				AuditID: probe.AuditID(), Verb: "patch", RequestURI: "/?dryRun=All",
+				ObjectRef: &event.ObjectRef{Resource: "secrets", Namespace: "mintlog", Name: ProbeSecret},
+			}
+			c.alter(&e)
+			parsed, isProbe := ProbeOf(&e)
+			require.Equal(t, c.isProbe, isProbe)
+			if isProbe {
+				assert.Equal(t, probe, parsed)
+			}
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -174,6 +175,7 @@ func TestANameNeedsEvidence(t *testing.T) {
 	f("the commit confirms the user", inGap, records("", jane, commit), "jane Mint Done")
 	f("the commit confirms the effective user", inGap, records("", asJane, commit), "root Mint Done")
 	f("the commit decides between users", JoinOptions{}, records("", jane, ivan, commit), "jane Mint Done", "ivan Mint Failed")
+	f("two senders ran as the confirmed user", JoinOptions{}, records("", jane, later(asJane, -time.Second), commit), "jane Mint Unknown", "root Mint Unknown")
 	f("another user", JoinOptions{}, records("", ivan, commit), "mint Unasked Done", "ivan Mint Failed")
 	f("another user in a gap", inGap, records("", ivan, commit), "mint Unasked Done", "ivan Mint Unknown")
 	f("another operation", JoinOptions{}, records("", revoke, commit), "mint Unasked Done", "jane Revoke Failed")
@@ -181,6 +183,11 @@ func TestANameNeedsEvidence(t *testing.T) {
 	f("no digest", JoinOptions{}, records("", ivan, withoutDigest), "ivan Mint Unknown")
 	f("the history confirms the user", byJane, records("", jane, withoutDigest), "jane Mint Done")
 	f("the history names another user", byJane, records("", ivan, withoutDigest), "ivan Mint Unknown")
+}
+
+// Archived commits hold the digest, so it must never change.
+func TestCallerDigest(t *testing.T) {
+	assert.Equal(t, "fa72d8f59654aba56827332e5478d96f", match.CallerDigest("a-id", ledger.Mint, "jane")) // SHA-256 of "4:a-id4:Mint4:jane"
 }
 
 // Whichever events of several users' requests with one audit ID are lost, only the committed one is Done or Undone.
