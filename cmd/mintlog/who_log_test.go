@@ -45,7 +45,12 @@ func TestWhoReadsFilesGlobsDirectoriesAndStandardInput(t *testing.T) {
 	require.ErrorContains(t, run(t, "who", "secret/db", "--log", directory, "--operation=look"), "must be read, write or one of")
 
 	wrapped := `line=` + strconv.Quote(secretLogLine(4, "di", "patch")) + "\n"
-	require.NoError(t, os.WriteFile(filepath.Join(directory, "unknown-format.log"), []byte(wrapped), 0o600))
+	out, err = said(t, wrapped, "who", "secret/db", "--log", "-")
+	require.NoError(t, err)
+	require.Regexp(t, "^WRITES\n.* patch +di ", out)
+
+	notJSON := strings.ReplaceAll(secretLogLine(4, "di", "patch"), `"`, "'")
+	require.NoError(t, os.WriteFile(filepath.Join(directory, "unknown-format.log"), []byte(notJSON), 0o600))
 	require.ErrorContains(t, run(t, "who", "secret/db", "--log", directory), "may be incomplete")
 }
 
