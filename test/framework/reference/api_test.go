@@ -61,11 +61,14 @@ func (d describedFields) rows(kind, path string, schema spec.Schema) string {
 	if len(schema.Properties) == 0 {
 		return row(cmp.Or(description, undocumented))
 	}
+	if path == "status.conditions[]" {
+		return row(description + " Each is a standard Kubernetes condition.")
+	}
 	var below string
 	for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 		below += d.rows(kind, path+"."+name, schema.Properties[name])
 	}
-	if other := d[below]; other != "" {
+	if other := d[below]; other != "" && other != kind { // a field whose only child has subfields renders the same rows as that child
 		return row(description + " Its fields are as in " + other + ".")
 	}
 	if d[below] = kind; description == "" {

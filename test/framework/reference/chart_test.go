@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,7 +46,9 @@ func TestGeneratedChartValues(t *testing.T) {
 				continue
 			}
 			assert.NotEmpty(t, key.HeadComment, "%s needs a comment in values.yaml", name)
-			if len(property.Enum)+len(property.OneOf)+len(property.AnyOf) > 0 { // otherwise the default shows the type
+			hasChoices := len(property.Enum)+len(property.OneOf)+len(property.AnyOf) > 0 // otherwise the default shows the type
+			isOmitted := func(choice string) bool { return !strings.Contains(description, choice) }
+			if hasChoices && slices.ContainsFunc(strings.Split(typeOf(property), ", "), isOmitted) {
 				description += " Values: " + typeOf(property) + "."
 			}
 			table += Row(Code(name), Code(oneLine(t, value)), description)
