@@ -25,11 +25,15 @@ import (
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
-// runDocumented runs the block of docs/guides/back-up-and-restore.md that contains a text, as the operator.
+// runDocumented runs the block of the backup and recovery guides that contains a text, as the operator.
 func (i *installation) runDocumented(text string, variables ...string) (string, error) {
 	i.t.Helper()
-	page, err := os.ReadFile(filepath.Join(i.Root(), "docs", "guides", "back-up-and-restore.md"))
-	require.NoError(i.t, err)
+	var page []byte
+	for _, name := range []string{"back-up-and-restore.md", "recover-from-a-loss.md"} {
+		guide, err := os.ReadFile(filepath.Join(i.Root(), "docs", "guides", name))
+		require.NoError(i.t, err)
+		page = append(page, guide...)
+	}
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		if strings.Contains(block[1], text) {
 			shell := exec.CommandContext(i.t.Context(), "sh", "-eu", "-c", block[1])
@@ -38,7 +42,7 @@ func (i *installation) runDocumented(text string, variables ...string) (string, 
 			return string(out), err
 		}
 	}
-	require.Fail(i.t, "docs/guides/back-up-and-restore.md has no such block", text)
+	require.Fail(i.t, "the guides have no such block", text)
 	return "", nil
 }
 

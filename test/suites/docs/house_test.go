@@ -41,7 +41,7 @@ func environment(t *testing.T, person string) []string {
 	t.Helper()
 	tools := t.TempDir()
 	// The sandbox has laid mintlog's roles and policies; an installation finds none.
-	helm := fmt.Sprintf("#!/bin/sh\ncase $1 in install) set -- \"$@\" --take-ownership --force-conflicts;; esac\nexec %s \"$@\"\n", filepath.Join(cluster.Root(), "bin", "helm"))
+	helm := fmt.Sprintf("#!/bin/sh\ncase \"$1 $2\" in install*|\"upgrade --install\") set -- \"$@\" --take-ownership --force-conflicts;; esac\nexec %s \"$@\"\n", filepath.Join(cluster.Root(), "bin", "helm"))
 	require.NoError(t, os.WriteFile(filepath.Join(tools, "helm"), []byte(helm), 0o700))
 	return []string{
 		"PATH=" + strings.Join([]string{tools, filepath.Join(cluster.Root(), "bin"), os.Getenv("PATH")}, ":"),

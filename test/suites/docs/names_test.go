@@ -27,7 +27,7 @@ import (
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	var names []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "deploy/*/README.md", "test/README.md", "test/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "deploy/*/README.md", "test/*.md", "test/*/README.md"} {
 		found, err := filepath.Glob(filepath.Join(cluster.Root(), pattern))
 		require.NoError(t, err)
 		require.NotEmpty(t, found, pattern)

@@ -28,7 +28,8 @@ func quickstart(t *testing.T) {
 	t.Helper()
 	install.Do(func() {
 		follow(t, "docs/tutorials/mint-a-first-password.md", "tenant-demo", openShell(t, environment(t, sandbox.ClusterAdmin)...), map[string]func(){
-			"kind ":                   nil, // the sandbox is the cluster, with kind.yaml's flags
+			"git clone":               nil, // the sandbox is the cluster, with kind.yaml's flags
+			"kind delete":             nil,
 			"make build release":      func() { packChart(t) },
 			"kubectl wait apiservice": func() { startPod(t) }, // there is no kubelet
 			"kubectl port-forward":    nil,                    // the sandbox's VictoriaLogs
@@ -64,8 +65,8 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		name, person string
 		inPlace      map[string]func()
 	}{
-		{"README.md", sandbox.ClusterAdmin, map[string]func(){"go install": nil, "make demo": nil}},
-		{"docs/tutorials/find-who-read-a-secret.md", sandbox.ClusterAdmin, map[string]func(){"go install": nil}}, // test/suites/install does
+		{"README.md", sandbox.ClusterAdmin, map[string]func(){"git clone": nil, "go install": nil}},
+		{"docs/tutorials/find-who-read-a-secret.md", sandbox.ClusterAdmin, map[string]func(){"git clone": nil}}, // test/suites/install does
 		{"docs/guides/give-a-team-access.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/mint-a-password.md", sandbox.Jane, map[string]func(){"kubectl credentials wait": nil}}, // there is no engine; test/suites/engines waits for real ones
 		{"docs/reference/kubectl-plugin.md", sandbox.Jane, map[string]func(){
@@ -75,6 +76,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		{"docs/guides/temporary-access.md", sandbox.Jane, nil},
 		{"docs/guides/add-a-kind.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/install.md", sandbox.ClusterAdmin, map[string]func(){
+			"make build release":       nil, // there is no registry; deploy/release tests the archive
 			"kubectl create namespace": nil, // test/suites/cluster installs
 			"kubectl patch crd":        nil, // test/suites/chart applies the patch to Cozystack's definition
 			"mintlog enrolled":         nil, // test/suites/cluster uninstalls
@@ -82,11 +84,13 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		{"docs/guides/migrate-passwords.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/declare-accounts.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/back-up-and-restore.md", sandbox.ClusterAdmin, map[string]func(){
-			"kubectl debug node":       nil, // there is no kubelet; test/suites/ha loses the stream and reads the files again
 			"etcdutl snapshot restore": nil, // test/suites/ha takes etcd back
 			"curl -fsS -X POST":        nil, // projector/verify runs this block and the next ones
 			"mv \"$DATA":               nil,
-			"mintlog gaps accept":      nil,
+		}},
+		{"docs/guides/recover-from-a-loss.md", sandbox.ClusterAdmin, map[string]func(){
+			"kubectl debug node":  nil, // there is no kubelet; test/suites/ha loses the stream and reads the files again
+			"mintlog gaps accept": nil, // projector/verify runs these blocks
 		}},
 		{"docs/explanation/security-model.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/fix-a-failed-login.md", sandbox.ClusterAdmin, map[string]func(){"kubectl credentials mint": nil}}, // as the page for tenants does

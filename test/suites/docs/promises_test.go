@@ -40,7 +40,7 @@ func TestEachTestThatAPageNamesIsThere(t *testing.T) {
 }
 
 func TestEachPromiseIsHeldByATest(t *testing.T) {
-	text := pages(t)[filepath.Join("test", "README.md")]
+	text := pages(t)[filepath.Join("test", "guarantees.md")]
 	_, table, found := strings.Cut(text, "| Guarantee | Tests |\n|---|---|\n")
 	require.True(t, found)
 	table, _, _ = strings.Cut(table, "\n\n")
