@@ -105,9 +105,10 @@ func TestALateWrappedLogIsPendingAndThenAttributed(t *testing.T) {
 	who := []string{"who", credential, "-n", sandbox.TenantAcme, "-o", "csv"}
 	fromFile := run(t, sandbox.ClusterAdmin, "mintlog "+strings.Join(who, " ")+" --log "+s.AuditLog(0))
 	require.Contains(t, fromFile, "Mint,jane,root")
+	asFromFile := strings.NewReplacer(",Signed,", ",Unchecked,", minted.ID, "") // a file has no signatures and no histories
 	wait.For(t, func() error {
 		fromArchive, err := s.Output(t.Context(), sandbox.ClusterAdmin, "mintlog", who...)
-		if fromArchive = strings.ReplaceAll(fromArchive, ",Signed,", ",Unchecked,"); err == nil && fromArchive != fromFile {
+		if fromArchive = asFromFile.Replace(fromArchive); err == nil && fromArchive != fromFile {
 			err = fmt.Errorf("the archive has\n%s\nand the file\n%s", fromArchive, fromFile)
 		}
 		return err
