@@ -19,8 +19,10 @@ for archive in test/tools/apidiff/*.tar.gz; do
   tar -xzf "$archive" -C "$scratch/$release"
   (cd "$scratch/$release" && "$apidiff" -m -w "$scratch/api" "$module")
   "$apidiff" -m -incompatible "$scratch/api" "$module" >"$scratch/report" 2>&1 || { cat "$scratch/report" >&2; exit 1; }
-  # An untyped constant compiles wherever a typed one of the same value does.
-  if grep -Ev '^Ignoring internal package|: changed from string to untyped string$' "$scratch/report"; then
+  # Other modules cannot name an internal package, so a type may move between two of them. An untyped constant compiles
+  # wherever a typed one of the same value does.
+  sed -E '/\/internal\//{s|/internal/[a-z]+\.|/internal.|g; /: changed from (.*) to \1$/d}' "$scratch/report" >"$scratch/breaks"
+  if grep -Ev '^Ignoring internal package|: changed from string to untyped string$' "$scratch/breaks"; then
     echo "these changes break programs written against $release" >&2
     exit 1
   fi
