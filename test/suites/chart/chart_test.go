@@ -299,7 +299,8 @@ func TestTheNamesOfIdentitiesAreTheValues(t *testing.T) {
 		subjects[b.Name] = b.Subjects
 		switch b.Name {
 		case "mintlog-mint-authentication-reader":
-		case "mintlog-accounts-events": // Events of what has no namespace are written into default.
+		case "mintlog-accounts-events", // Events of what has no namespace are written into default.
+			"mintlog-projector-apiservers":
 			require.Equal(t, "default", b.Namespace)
 		default:
 			require.Equal(t, "elsewhere", b.Namespace, b.Name)

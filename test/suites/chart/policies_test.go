@@ -363,6 +363,8 @@ func onGrants() []attempt {
 		{user: rob, how: "merge", path: rbac + "rolebindings/credentials-lure", body: `{"subjects": [` + toHim + `, ` + hisOwn + `]}`},
 		{user: rob, how: "post", path: rbac + "rolebindings", body: binding("his", "Role", "credentials-lure", toHim), allowed: true},
 		{user: rob, how: "post", path: rbac + "rolebindings", body: binding("his", "Role", "roles-only", hisOwn), allowed: true},
+		{user: rob, how: "post", path: rbac + "rolebindings", body: binding("his", "Role", "mintlog-named-projector", hisOwn)},
+		{user: rob, how: "post", path: rbac + "rolebindings", body: binding("his", "Role", "mintlog-named-projector", toHim), allowed: true},
 		{user: rob, how: "delete", path: rbac + "rolebindings/credentials-lure", allowed: true},
 		{user: eve, how: "post", path: rbac + "rolebindings", body: binding("hers", "Role", "credentials-lure", hisOwn), allowed: true},
 		// Without it nothing here is in force: she could forge meanwhile, and let mintlog in again.
@@ -530,6 +532,7 @@ func furnish(ctx context.Context, namespace string) error {
 			"type": "kubernetes.io/basic-auth", "data": {"username": "YXBw", "password": "b2xk"}}`},
 		{rbac + "rolebindings", binding("roles-only", "Role", "roles-only", `{"kind": "User", "apiGroup": "rbac.authorization.k8s.io", "name": "rob"}`)},
 		{rbac + "roles", role("credentials-lure", `{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}`)},
+		{rbac + "roles", role("mintlog-named-projector", `{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}`)},
 		{rbac + "rolebindings", binding("credentials-lure", "Role", "credentials-lure", "")},
 		{secrets, `{"metadata": {"name": "ordinary"}, "data": {"password": "b2xk"}}`},
 		{rbac + "roles", role("ordinary", granted)},

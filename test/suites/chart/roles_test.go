@@ -50,9 +50,11 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 
 	inOwn := map[string][]rbacv1.PolicyRule{}
 	for _, role := range rights.Roles {
-		if role.Name != "mintlog-accounts-events" {
-			require.Equal(t, sandbox.Namespace, role.Namespace, role.Name)
+		namespace := sandbox.Namespace
+		if role.Name == "mintlog-accounts-events" || role.Name == "mintlog-projector-apiservers" {
+			namespace = "default"
 		}
+		require.Equal(t, namespace, role.Namespace, role.Name)
 		inOwn[role.Name] = role.Rules
 	}
 	lease := rule("coordination.k8s.io", "leases", "get update")
@@ -62,9 +64,10 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 	seals := rule("", "configmaps", "get update")
 	seals.ResourceNames = []string{"mintlog-seals"}
 	require.Equal(t, map[string][]rbacv1.PolicyRule{
-		"mintlog-projector-seals":  {seals},
-		"mintlog-accounts-records": {rule("", "configmaps", "create"), kinds},
-		"mintlog-accounts-lease":   {rule("coordination.k8s.io", "leases", "create"), lease},
-		"mintlog-accounts-events":  {rule("", "events", "create patch")}, // on what has no namespace
+		"mintlog-projector-seals":      {seals, named(rule("", "secrets", "patch"), "mintlog-probe.account")},
+		"mintlog-projector-apiservers": {named(rule("discovery.k8s.io", "endpointslices", "get"), "kubernetes")},
+		"mintlog-accounts-records":     {rule("", "configmaps", "create"), kinds},
+		"mintlog-accounts-lease":       {rule("coordination.k8s.io", "leases", "create"), lease},
+		"mintlog-accounts-events":      {rule("", "events", "create patch")}, // on what has no namespace
 	}, inOwn)
 }
