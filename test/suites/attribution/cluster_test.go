@@ -101,7 +101,8 @@ func (c *cluster) awaitPublicKey(t *testing.T) {
 func (c *cluster) run(t *testing.T, person, line string) (string, error) {
 	words := strings.Fields(line + " -n " + acme)
 	out, err := c.Command(t.Context(), person, words[0], words[1:]...).CombinedOutput()
-	return string(out), err
+	const progress = "querying VictoriaLogs …\n" // appears whenever who waits for a probe
+	return strings.ReplaceAll(string(out), progress, ""), err
 }
 
 // An account is the subject of one scenario.

@@ -144,8 +144,9 @@ func TestWhoCoverage(t *testing.T) {
 		restored := c.copyArchive(t, "*")
 		a.mintAs(root, "root")
 		changed := time.Now()
-		out := c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+a.credential+restored, `Now: `)
-		assert.Regexp(t, `(?s)Not covered: .*new password \(history only\) +root .*new password +jane `, out)
+		// The answer ends at the watermark until the next probe is overdue.
+		c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+a.credential+restored,
+			`(?s)Not covered: .*new password \(history only\) +root .*new password +jane .*Now: `)
 
 		out, err := c.Output(t.Context(), operator, "mintlog", strings.Fields("who -o json --by root --limit 1"+restored)...)
 		require.NoError(t, err)
@@ -154,7 +155,7 @@ func TestWhoCoverage(t *testing.T) {
 		assert.Equal(t, []string{a.credential, "root", "Done", "History", "history-" + row.OperationID}, []string{row.Credential, row.Who, row.Effect, row.Source, row.EventID})
 		require.NotEmpty(t, row.OperationID)
 		c.awaitOutput(t, "mintlog who -o json --by root "+a.credential, `"source":"AuditLog","operationID":"`+row.OperationID+`"`)
-		_, err = c.run(t, operator, "mintlog who --strict"+restored)
+		_, err = c.run(t, operator, "mintlog who --strict --attribution-deadline=1s"+restored)
 		assert.Error(t, err)
 
 		out, err = c.run(t, sandbox.Jane, "mintlog who "+a.credential+restored)
@@ -165,7 +166,7 @@ func TestWhoCoverage(t *testing.T) {
 		require.NoError(t, err)
 		wait.True(t, func() bool {
 			printed, _ := os.ReadFile(followed.LogFile())
-			return regexp.MustCompile(`(?s)Not covered: .*\(history only\): root`).Match(printed)
+			return bytes.Contains(printed, []byte("(history only): root")) && bytes.Contains(printed, []byte("Not covered: "))
 		}, "--follow prints the change")
 		require.NoError(t, followed.Stop())
 
@@ -178,9 +179,9 @@ func TestWhoCoverage(t *testing.T) {
 		require.NoError(t, c.Process("archiver").Stop())
 		a.mintAs(root, "root")
 		changed := time.Now()
-		c.awaitOutput(t, "mintlog who "+a.credential, `(?s)Not covered: .*\(history only\) +root `)
+		c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+a.credential, `(?s)Not covered: [^\n]*no newer probe.*\(history only\) +root `)
 		a.remove()
-		assert.True(t, c.notCovered(t, "", "no newer probe", changed), "no history has the change")
+		assert.True(t, c.notCovered(t, "--attribution-deadline=1s", "no newer probe", changed), "no history has the change")
 	})
 
 	t.Run("the change has expired", func(t *testing.T) {
