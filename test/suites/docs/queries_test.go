@@ -66,7 +66,7 @@ func known() []event.Event {
 	forged := write(request(10, "", app, "mint", 200), mintServer, "update")
 	return []event.Event{
 		dry, dryWrite, forged, write(forged, "system:serviceaccount:mintlog:projector", "patch"), received, minted, write(minted, mintServer, "update"), through, write(through, mintServer, "update"), refused,
-		skewed, write(skewed, mintServer, "update"), robot, write(robot, "system:serviceaccount:mintlog:mintlog", "update"), conflict,
+		skewed, auditlog.Commit(skewed, 3*time.Millisecond), robot, write(robot, "system:serviceaccount:mintlog:mintlog", "update"), conflict,
 		elsewhere, write(elsewhere, mintServer, "update"), write(request(8, "", app, "mint", 200), "mallory", "patch"),
 	}
 }

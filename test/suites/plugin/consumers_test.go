@@ -115,6 +115,7 @@ func TestSwitchChecksConsumers(t *testing.T) {
 			if isMint(r) {
 				nextSecond(t)
 				pod = a.addPod(fromEnv, "apps/v1 ReplicaSet "+a.name+"-5d9", map[string]string{"app": a.name, "pod-template-hash": "5d9"})
+				nextSecond(t) // --idle decides for a pod that started in the second of the write
 			}
 		}).require(t, 0, "Did not revoke")
 		assert.Zero(t, a.run(nil, "--dry-run").require(t, 2, "pod/"+pod.Name).writes)
