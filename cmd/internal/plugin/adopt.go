@@ -201,7 +201,14 @@ func printManifests(t terminal, plan *adopt.Plan) error {
 	if err != nil {
 		return other("", "printing the plan: %w", err)
 	}
-	fmt.Fprintln(t.err, "Dry run: nothing was changed. The SQL and the Secret are not in the output: --prepare applies them, and must run before a client moves.")
+	if manifests == "" {
+		return usage("the remaining steps have no manifests: run the command without --dry-run and -o")
+	}
+	note := "The SQL and the Secret are not in the output: --prepare applies them, and must run before a client moves."
+	if plan.DisableOldLogin {
+		note = "SQL is not in the output: apply the patch, then run the command again without --dry-run and -o."
+	}
+	fmt.Fprintln(t.err, "Dry run: nothing was changed.", note)
 	_, err = io.WriteString(t.out, manifests)
 	return written(err)
 }

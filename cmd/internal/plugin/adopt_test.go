@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 )
 
 func TestAdoptArguments(t *testing.T) {
@@ -28,4 +30,11 @@ func TestAdoptArguments(t *testing.T) {
 			assert.Contains(t, result.err, want)
 		})
 	}
+}
+
+func TestAdoptWithoutManifests(t *testing.T) {
+	var printed strings.Builder
+	err := printManifests(terminal{out: &printed, err: &printed}, &adopt.Plan{})
+	assert.ErrorContains(t, err, "no manifests")
+	assert.Empty(t, printed.String())
 }
