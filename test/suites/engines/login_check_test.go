@@ -148,7 +148,7 @@ func TestDocumentedRolesLetBothLoginsUseEachOthersTables(t *testing.T) {
 		defer connection.Close(t.Context())
 		return connection.Exec(t.Context(), sql).Close()
 	}
-	_, err := server.Query(t.Context(), "CREATE USER blue PASSWORD 'test'; CREATE USER green PASSWORD 'test'; GRANT ALL ON SCHEMA public TO blue, green;")
+	_, err := server.Query(t.Context(), "CREATE DATABASE orders; CREATE USER blue PASSWORD 'test'; CREATE USER green PASSWORD 'test'; GRANT ALL ON SCHEMA public TO blue, green;")
 	require.NoError(t, err)
 	require.NoError(t, as("blue", "CREATE TABLE earlier ()"))
 	require.ErrorContains(t, as("green", "TABLE earlier"), "permission denied")

@@ -175,8 +175,9 @@ func (c *cloudNativePG) startPrimary(ctx context.Context, objects []object) erro
 	if err != nil {
 		return err
 	}
-	initdb, _, _ := unstructured.NestedStringMap(cluster, "spec", "bootstrap", "initdb")
-	return c.server.SetPassword(ctx, cmp.Or(initdb["owner"], initdb["database"], "app"), "generated")
+	owner, _, _ := unstructured.NestedString(cluster, "spec", "bootstrap", "initdb", "owner")
+	database, _, _ := unstructured.NestedString(cluster, "spec", "bootstrap", "initdb", "database")
+	return c.server.SetPassword(ctx, cmp.Or(owner, database, "app"), "generated")
 }
 
 func attribute(has bool, name string) string {
