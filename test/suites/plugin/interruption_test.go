@@ -5,12 +5,25 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 )
 
-// forEachRequest calls try with n = 1, 2, 3 and so on, until a switch ends before its nth request.
+// atRequest returns a hook that calls interrupt after the nth write or read of a Secret. A switch makes its other reads between
+// two reads of the target Secret, and discards them if that has changed.
+func atRequest(n int, interrupt func(kill func())) hook {
+	var seen atomic.Int64
+	return func(_ int, r *http.Request, kill func()) {
+		counts := isWrite(r) || strings.Contains(r.URL.Path, "/secrets/")
+		if counts && seen.Add(1) == int64(n) {
+			interrupt(kill)
+		}
+	}
+}
+
+// forEachRequest calls try with n = 1, 2, 3 and so on, until a switch ends before the nth request that atRequest counts.
 func forEachRequest(t *testing.T, try func(t *testing.T, n int) (reached bool)) {
 	const shards, minRequests = 4, 25
 	for shard := 1; shard <= shards; shard++ {
@@ -31,11 +44,7 @@ func TestSwitchResumesAfterSIGKILLAtEachRequest(t *testing.T) {
 	forEachRequest(t, func(t *testing.T, at int) bool {
 		a := newApplication(t)
 		old := a.target()
-		first := a.run(func(n int, _ *http.Request, kill func()) {
-			if n == at {
-				kill()
-			}
-		})
+		first := a.run(atRequest(at, func(kill func()) { kill() }))
 		assert.Contains(t, []int{-1, 0}, first.code, first.output)
 		assert.Empty(t, a.lockedOut())
 		if first.writes == 0 {
@@ -55,17 +64,14 @@ func TestSwitchStalledAtEachRequestDoesNotHarmLaterRuns(t *testing.T) {
 	forEachRequest(t, func(t *testing.T, at int) (reached bool) {
 		a := newApplication(t)
 		old := a.target()
-		stalled := a.run(func(n int, _ *http.Request, _ func()) {
-			if n != at {
-				return
-			}
+		stalled := a.run(atRequest(at, func(func()) {
 			reached = true
 			// Move to the login that the stalled run is about to mint or to revoke.
 			for from := a.target().username; a.target().username == from && !t.Failed(); {
 				r := a.run(nil)
 				assert.Zero(t, r.code, r.output)
 			}
-		})
+		}))
 		assert.Contains(t, []int{0, 5}, stalled.code, stalled.output)
 		a.assertSwitched(old)
 		return reached
