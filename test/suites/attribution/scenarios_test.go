@@ -188,5 +188,5 @@ func (c *cluster) checkGap(t *testing.T) {
 	defer file.Close()
 	_, err = fmt.Fprintf(file, "%s\n", torn[bytes.LastIndexByte(torn, '\n')+1:])
 	require.NoError(t, err)
-	c.awaitOutput(t, "mintlog who --by nobody", `open gap in .*\n(.*\n)*No match since .* incomplete`)
+	c.awaitOutput(t, "mintlog who --by nobody", `open gap in .*\n(.*\n)*No match between .* incomplete`)
 }
