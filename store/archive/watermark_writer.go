@@ -89,6 +89,8 @@ func (w *watermarker) run(ctx context.Context) {
 		}
 		return w.advance(ctx)
 	})
+	w.mu.Lock() // a sealer may still be adding probes
+	defer w.mu.Unlock()
 	for _, m := range append(w.held, w.arrived...) {
 		_ = m.NakWithDelay(0) // without it the probe comes again later
 	}
