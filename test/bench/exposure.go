@@ -47,11 +47,11 @@ func (b *bencher) exposure(ctx context.Context) (figures []figure, err error) {
 		return nil, err
 	}
 	figures = append(figures, figure{"mintlog-audit exposure, peak resident memory, one row among a million Secrets", mib(cost.resident), "-", "-", "≤ 100 MiB"})
-	cost, _ = runCosted(ctx, nil, "", program, "who", "secret/*", "--log", log) // it fails, and the next run shows why
-	if out, _ := exec.CommandContext(ctx, program, "who", "secret/*", "--log", log).CombinedOutput(); !strings.Contains(string(out), "narrow the search") {
+	cost, _ = runCosted(ctx, nil, "", program, "who", "secret/*", "--max-rows=30000", "--log", log) // it fails, and the next run shows why
+	if out, _ := exec.CommandContext(ctx, program, "who", "secret/*", "--max-rows=30000", "--log", log).CombinedOutput(); !strings.Contains(string(out), "narrow the search") {
 		return figures, errors.New("who did not refuse a million rows")
 	}
-	figures = append(figures, figure{"mintlog-audit who 'secret/*' on that log, peak resident memory until it refuses", mib(cost.resident), "-", "-", "≤ 100 MiB"})
+	figures = append(figures, figure{"mintlog-audit who 'secret/*' --max-rows 30000 on that log, peak resident memory until it refuses", mib(cost.resident), "-", "-", "≤ 100 MiB"})
 
 	duckdb, err := b.duckDB(ctx)
 	if err != nil {

@@ -30,6 +30,7 @@ type listing struct {
 	all       bool // namespaces
 	noHeaders bool
 	exitCode  bool
+	strict    bool
 	selection
 }
 
@@ -54,7 +55,7 @@ standard error.`,
 		Example: `  kubectl credentials list
   kubectl credentials list -n tenant-acme -o wide
   kubectl credentials list -A -l apps.cozystack.io/application.kind=Postgres
-  kubectl credentials list -A --older-than 90d --sort-by age -o csv --exit-code
+  kubectl credentials list -A --older-than 90d --sort-by age -o csv --strict
   kubectl credentials list --by jane
   kubectl credentials list -o json | jq -r '.items[] | select(.status.findings) | .metadata.name'`,
 		Args: pointToHistory,
@@ -71,6 +72,10 @@ standard error.`,
 			if cmd.Flags().Changed("by") && l.by == "" {
 				return usage("--by must not be empty")
 			}
+			if l.strict && l.olderThan.text == "" {
+				return usage("--strict requires --older-than")
+			}
+			l.exitCode = l.exitCode || l.strict
 			client, err := c.open()
 			if err != nil {
 				return err
@@ -86,7 +91,8 @@ standard error.`,
 	flags.Var(&l.olderThan, "older-than", "List only passwords older than this, such as 90d, or of unknown age.")
 	flags.StringVar(&l.by, "by", "", "List only passwords that this user changed last, as themselves, as an impersonator or while impersonated.")
 	flags.StringVar(&l.sortBy, "sort-by", "", "Sort by age (oldest first), name or user.")
-	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace or AccountSet could not be checked.")
+	flags.BoolVar(&l.exitCode, "exit-code", false, "Exit with code 8 if any credential is listed, or else with 3 if a namespace could not be checked.")
+	flags.BoolVar(&l.strict, "strict", false, "Like --exit-code, but also exit with 1 if --older-than may have missed a login.")
 	_ = cmd.RegisterFlagCompletionFunc("sort-by", cobra.FixedCompletions(sortKeys, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(listFormats, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -129,10 +135,10 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		pages = []page{{namespace: c.namespace}}
 		pages[0].body, err = c.list(ctx, c.namespace, l.selector, accept)
 	}
-	var unready int
+	var unchecked int
 	if err == nil && l.olderThan.text != "" {
 		selector, _ := labels.Parse(l.selector) // it was validated
-		unready, err = c.unreadyAccountSets(ctx, t, pages, selector)
+		unchecked = c.warnOfUnlistedLogins(ctx, t, pages, selector)
 	}
 	var listed []*v1alpha1.Credential
 	if err == nil && (l.selection != selection{} || l.exitCode || l.output == "csv") {
@@ -158,8 +164,8 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		return &failure{err: fmt.Errorf("credentials listed: %d", len(listed)), code: exitListed}
 	case skipped > 0:
 		return &failure{err: fmt.Errorf("namespaces that could not be checked: %d", skipped), code: exitRefused}
-	case unready > 0:
-		return &failure{err: fmt.Errorf("AccountSets whose logins could not all be checked: %d", unready), code: exitRefused}
+	case l.strict && unchecked > 0:
+		return other("", "--strict: the logins of AccountSets could not all be checked")
 	}
 	return nil
 }

@@ -85,24 +85,34 @@ func TestListSelection(t *testing.T) {
 	})
 	t.Run("csv", func(t *testing.T) { golden(t, "list.csv", run(t, "-o csv").out) })
 	t.Run("invalid flags", func(t *testing.T) {
-		for _, flags := range []string{"--older-than=", "--older-than=-1d", "--older-than=90", "--by=", "--sort-by=", "--sort-by=.metadata.name"} {
+		for _, flags := range []string{"--older-than=", "--older-than=-1d", "--older-than=90", "--by=", "--sort-by=", "--sort-by=.metadata.name", "--strict"} {
 			assert.Equal(t, exitUsage, run(t, flags).code, flags)
 		}
 	})
-	t.Run("a login without a Secret does not pass", func(t *testing.T) {
-		const overdue = "--older-than 36500d --by nobody --exit-code"
-		sets := func(ready string) {
-			s.answers["GET /apis/mintlog.github.io/v1alpha1/namespaces/tenant-acme/accountsets"] = sends(200,
+	t.Run("a login without a Secret fails only --strict", func(t *testing.T) {
+		const overdue = "--older-than 36500d --by nobody "
+		const request = "GET /apis/mintlog.github.io/v1alpha1/namespaces/tenant-acme/accountsets"
+		sets := func(ready string) http.HandlerFunc {
+			return sends(200,
 				`{"items": [{"metadata": {"name": "orders"}, "status": {"conditions": [{"type": "Ready", "status": "`+ready+`", "message": "mint orders.blue"}]}}]}`)
 		}
-		sets("False")
-		r := run(t, overdue)
-		assert.Equal(t, exitRefused, r.code)
-		assert.Contains(t, r.err, "mint orders.blue")
-		assert.Equal(t, exitRefused, run(t, overdue+" -l team=shop").code)
-		assert.Equal(t, exitOK, run(t, overdue+" -l apps.cozystack.io/application.name=cache").code)
-		sets("True")
-		assert.Equal(t, exitOK, run(t, overdue).code)
+		for warning, response := range map[string]http.HandlerFunc{
+			"mint orders.blue":             sets("False"),
+			"you may not list AccountSets": refuses(apierrors.NewForbidden(v1alpha1.Resource("accountsets"), "", errors.New("no"))),
+			"etcd is down":                 refuses(apierrors.NewInternalError(errors.New("etcd is down"))),
+		} {
+			s.answers[request] = response
+			r := run(t, overdue+"--exit-code")
+			assert.Equal(t, exitOK, r.code, warning)
+			assert.Contains(t, r.err, warning)
+			assert.Equal(t, exitOther, run(t, overdue+"--strict").code, warning)
+		}
+		s.answers[request] = sets("False")
+		assert.Equal(t, exitOther, run(t, overdue+"--strict -l team=shop").code)
+		assert.Equal(t, exitOK, run(t, overdue+"--strict -l apps.cozystack.io/application.name=cache").code)
+		assert.Equal(t, exitListed, run(t, "--older-than 90d --strict").code)
+		s.answers[request] = sets("True")
+		assert.Equal(t, exitOK, run(t, overdue+"--strict").code)
 	})
 	t.Run("a forbidden namespace does not pass", func(t *testing.T) {
 		forbidden := refuses(apierrors.NewForbidden(v1alpha1.Resource("credentials"), "", errors.New("no")))

@@ -131,7 +131,7 @@ func (c *cluster) testRecreatedAccountSet(t *testing.T) {
 	c.declare(t, "recreated", "blue", "green")
 	assert.Contains(t, c.awaitReason(t, "recreated", "MintRequired"), "orders.blue")
 	c.await(t, "kubectl get credentials -n recreated -o name", `^\S+/orders.green\n$`)
-	c.fails(t, "kubectl credentials list -n recreated --older-than 90d --exit-code", "could not all be checked")
+	c.fails(t, "kubectl credentials list -n recreated --older-than 90d --strict", "could not all be checked")
 	assert.Equal(t, http.StatusCreated, c.request(t, "recreated", "orders.blue/mint?dryRun=All").Code)
 	c.fails(t, "kubectl get secret orders.blue.account -n recreated", "not found")
 	require.Equal(t, http.StatusCreated, c.request(t, "recreated", "orders.blue/mint").Code)

@@ -18,6 +18,7 @@ type AccessQuery struct {
 	Denied          bool      // refused requests instead of the others
 	Sender          func(*event.Event) bool
 	EveryAddress    bool // keep a row for each address, up to MaxExtraAddresses
+	MaxRows         int  // bounds the distinct requests, each of which takes about 1 KiB; 0 is unbounded
 }
 
 // An AccessRow is one request, or repeats of one request by the same user from the same address and program. Its details are
@@ -125,8 +126,10 @@ func newestFirst(a, b AccessRow) int {
 	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.AuditID, b.AuditID), cmp.Compare(a.Who, b.Who), cmp.Compare(a.Verb, b.Verb))
 }
 
-// TooLarge reports whether the Collector has stopped at MaxGroups.
-func (c *Collector) TooLarge() bool { return len(c.rows.groups) > MaxGroups }
+// TooLarge reports whether the Collector has stopped at AccessQuery.MaxRows.
+func (c *Collector) TooLarge() bool {
+	return c.query.MaxRows > 0 && len(c.rows.groups) > c.query.MaxRows
+}
 
 // AddressesOmitted reports whether AccessQuery.EveryAddress exceeded its limit. Call it after Rows.
 func (c *Collector) AddressesOmitted() bool { return c.rows.overflowed }

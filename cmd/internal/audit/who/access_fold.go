@@ -19,8 +19,6 @@ const (
 	maxAutomatedAddresses, maxPersonAddresses = 16, 100
 	// MaxExtraAddresses bounds the addresses that AccessQuery.EveryAddress adds, over all users.
 	MaxExtraAddresses = 100_000
-	// MaxGroups bounds the distinct requests of an answer, each of which takes about 1 KiB.
-	MaxGroups = 30_000
 )
 
 type groupKey struct {

@@ -27,7 +27,7 @@ type Options struct {
 	Credential, Secret, Namespace, By, Token string
 	Logs, Operations, OwnUsers               []string
 	Denied, KMS, Follow, Strict              bool
-	Limit                                    int
+	Limit, MaxRows                           int
 	Deadline                                 time.Duration
 	Output                                   string
 	Flags                                    *pflag.FlagSet
@@ -135,6 +135,7 @@ func (f *Options) bind(flags *pflag.FlagSet, cluster audit.Cluster) {
 	flags.BoolVar(&f.KMS, "kms", false, "list changes to KMSSecrets and Secrets written from a KMS instead")
 	flags.BoolVar(&f.Strict, "strict", false, "exit 1 if a part of the time range is not covered, or if that cannot be checked")
 	flags.IntVar(&f.Limit, "limit", 0, "show only the newest N rows; default: all")
+	flags.IntVar(&f.MaxRows, "max-rows", 0, "for secret/NAME, exit 1 beyond N distinct requests; 30000 take about 100 MiB")
 	flags.StringSliceVar(&f.OwnUsers, "own-user", nil, "usernames of mintlog's components; default: read from the cluster, otherwise all ServiceAccounts in mintlog's namespace")
 	flags.Var(cli.Duration{Value: &f.Deadline, Least: time.Second}, "attribution-deadline", "how long audit events may take to arrive; if unset, the installation's value applies")
 }
@@ -172,6 +173,8 @@ func (f *Options) parse(names []string) error {
 		cli.Unless(!f.KMS || f.Credential == "" && f.Secret == "", "--kms cannot be combined with a credential or Secret name"),
 		cli.Unless(!audit.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
 		cli.Unless(f.Limit >= 0, "--limit must not be negative"),
+		cli.Unless(f.MaxRows >= 0, "--max-rows must not be negative"),
+		cli.Unless(f.MaxRows == 0 || f.Secret != "", "--max-rows requires secret/NAME"),
 		cli.Unless(!f.Follow || f.Until == "" && f.Limit == 0 && len(f.Logs) == 0 && f.Secret == "" && !f.Strict,
 			"--follow cannot be combined with --until, --limit, --log, --strict or secret/NAME"),
 	)

@@ -21,7 +21,7 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 		return err
 	}
 	query := AccessQuery{Namespace: s.Namespace, Name: s.Secret, Start: q.Start, End: q.End, Verbs: verbs, Denied: s.Denied, Sender: s.wantsSender}
-	query.EveryAddress = s.Output != "table"
+	query.EveryAddress, query.MaxRows = s.Output != "table", s.MaxRows
 	collector := NewCollector(query)
 	wantsReads := len(verbs) == 0 || slices.Contains(verbs, "get") || slices.Contains(verbs, "list")
 	at, stop := printable.Progress(s.Progress)
@@ -38,7 +38,7 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 		return err
 	}
 	if collector.TooLarge() {
-		return fmt.Errorf("the answer has more than %d rows; narrow the search with a name, --namespace, --by, --operation, --since or --until", MaxGroups)
+		return fmt.Errorf("the answer has more than %d rows; narrow the search with a name, --namespace, --by, --operation, --since or --until", s.MaxRows)
 	}
 	s.setCoverage(covered)
 	return errors.Join(s.printAccess(q, collector, covered.Summary), covered.Incomplete)
