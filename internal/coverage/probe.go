@@ -15,7 +15,7 @@ import (
 // mintlog as housekeeping.
 const ProbeSecret = "mintlog-probe" + event.AccountSecretSuffix
 
-const probeFormat = "mintlog-probe-%d-%d-%t-%t"
+const probeFormat = "mintlog-probe-%d-%d-%d-%t-%t"
 
 // A Probe is a request that mintlog sends in order to find it in the audit log. Probes are sent in rounds, one to each
 // kube-apiserver, and numbered without holes within a series.
@@ -23,11 +23,14 @@ type Probe struct {
 	Series        int64 // when the series began, in Unix seconds
 	Number        int64 // from 1
 	Opens, Closes bool  // its round
+	// Unanswered is how many probes just before this one got no response. Nobody knows whether those were logged, so this
+	// one accounts for their numbers.
+	Unanswered int64
 }
 
 // AuditID is the Audit-ID header of the probe's request.
 func (p Probe) AuditID() string {
-	return fmt.Sprintf(probeFormat, p.Series, p.Number, p.Opens, p.Closes)
+	return fmt.Sprintf(probeFormat, p.Series, p.Number, p.Unanswered, p.Opens, p.Closes)
 }
 
 // ProbeOf returns the probe that an event claims to be. Any client can send such a request, which changes nothing. It
@@ -36,17 +39,17 @@ func ProbeOf(e *event.Event) (p Probe, ok bool) {
 	if e.Verb != "patch" || !e.IsWrite() || e.ObjectRef.Name != ProbeSecret || !e.DryRunInURI() {
 		return Probe{}, false
 	}
-	_, err := fmt.Sscanf(e.AuditID, probeFormat, &p.Series, &p.Number, &p.Opens, &p.Closes)
-	return p, err == nil && p.Number > 0 && p.AuditID() == e.AuditID
+	_, err := fmt.Sscanf(e.AuditID, probeFormat, &p.Series, &p.Number, &p.Unanswered, &p.Opens, &p.Closes)
+	return p, err == nil && p.Number > p.Unanswered && p.AuditID() == e.AuditID
 }
 
 // Run returns what the probe's arrival proves, given when kube-apiserver received it.
 func (p Probe) Run(received time.Time) Run {
-	r := Run{Series: p.Series, First: p.Number, Last: p.Number}
+	r := Run{Series: p.Series, First: p.Number - p.Unanswered, Last: p.Number}
 	if p.Opens {
 		r.From = received
 	}
-	if began := time.Unix(p.Series, 0).UTC(); p.Number == 1 && began.Before(received) {
+	if began := time.Unix(p.Series, 0).UTC(); r.First == 1 && began.Before(received) {
 		r.From = began
 	}
 	if p.Closes {
@@ -61,6 +64,8 @@ type Probing struct {
 	Sent     int64         `json:"sent"`   // the number of the last probe that a kube-apiserver answered
 	SentAt   time.Time     `json:"sentAt"` // or when the series began
 	Interval time.Duration `json:"interval"`
+	// Unanswered is how many probes since then got no response. Their numbers are not used again.
+	Unanswered int64 `json:"unanswered,omitempty"`
 	// RequiredFrom is the time from which only probes prove coverage. In an upgraded installation it is zero until the
 	// first probe has passed.
 	RequiredFrom time.Time `json:"requiredFrom,omitzero"`

@@ -46,7 +46,7 @@ func (p *Prober) advance(ctx context.Context, state *coverage.Probing, isNew boo
 	state.Interval = p.Interval
 	pause := now.Sub(state.SentAt).Abs()
 	if pause > longestPause { // the series is stored before it is used, so that replicas agree on it
-		state.Series, state.Sent, state.SentAt = now.Unix(), 0, now.UTC().Truncate(time.Second)
+		state.Series, state.Sent, state.Unanswered, state.SentAt = now.Unix(), 0, 0, now.UTC().Truncate(time.Second)
 		if isNew {
 			state.RequiredFrom = state.SentAt
 		}
@@ -62,10 +62,15 @@ func (p *Prober) advance(ctx context.Context, state *coverage.Probing, isNew boo
 func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
 	before := state.Sent
 	for _, address := range append(slices.Clone(addresses), "") {
-		probe := coverage.Probe{Series: state.Series, Number: state.Sent + 1, Opens: state.Sent == before, Closes: address == ""}
-		if err = p.send(ctx, address, probe); err == nil {
-			state.Sent, state.SentAt = probe.Number, now.UTC().Truncate(time.Second)
+		probe := coverage.Probe{
+			Series: state.Series, Number: state.Sent + state.Unanswered + 1, Unanswered: state.Unanswered,
+			Opens: state.Sent == before, Closes: address == "",
 		}
+		if err = p.send(ctx, address, probe); err != nil {
+			state.Unanswered++
+			continue
+		}
+		state.Sent, state.Unanswered, state.SentAt = probe.Number, 0, now.UTC().Truncate(time.Second)
 	}
 	p.last = *state
 	maps.DeleteFunc(p.clients, func(address string, _ rest.Interface) bool {
@@ -155,7 +160,7 @@ func (r *Recorder) probeAtExit(ctx context.Context) error {
 
 // recall adds the probes that this process has sent and could not record.
 func (p *Prober) recall(state *coverage.Probing) {
-	if p.last.Series == state.Series && p.last.Sent > state.Sent {
-		state.Sent, state.SentAt = p.last.Sent, p.last.SentAt
+	if p.last.Series == state.Series && p.last.Sent+p.last.Unanswered > state.Sent+state.Unanswered {
+		state.Sent, state.Unanswered, state.SentAt = p.last.Sent, p.last.Unanswered, p.last.SentAt
 	}
 }

@@ -1,0 +1,63 @@
+package seals
+
+import (
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/client-go/rest"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/event"
+)
+
+// Rounds are covered if and only if every probe that was answered has arrived. A probe that timed out may arrive or not.
+func TestProbeTimeouts(t *testing.T) {
+	var (
+		mu                 sync.Mutex
+		random             *rand.Rand
+		now                time.Time
+		arrived            []coverage.Run
+		isFaulty, haveLost bool
+	)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		probe, _ := coverage.ProbeOf(&event.Event{
+			AuditID: r.Header.Get("Audit-ID"), Verb: "patch", RequestURI: r.RequestURI,
+			ObjectRef: &event.ObjectRef{Resource: "secrets", Namespace: "mintlog", Name: coverage.ProbeSecret},
+		})
+		timesOut, isLost := isFaulty && random.IntN(3) == 0, isFaulty && random.IntN(6) == 0
+		if !isLost {
+			arrived = append(arrived, probe.Run(now))
+		}
+		if timesOut {
+			w.WriteHeader(http.StatusGatewayTimeout)
+			return
+		}
+		haveLost = haveLost || isLost
+		w.WriteHeader(http.StatusNotFound)
+	}))
+	defer server.Close()
+	server.Config.SetKeepAlivesEnabled(false)
+	address, began := server.Listener.Addr().String(), time.Unix(1_800_000_000, 0)
+	const rounds = 5
+	for seed := range uint64(200) {
+		state := coverage.Probing{Series: began.Unix()}
+		for round := range rounds {
+			mu.Lock()
+			if round == 0 {
+				random, arrived, haveLost = rand.New(rand.NewPCG(seed, 0)), nil, false
+			}
+			now, isFaulty = began.Add(time.Duration(round+1)*time.Minute), round > 0 && round < rounds-1
+			mu.Unlock()
+			restarted := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog"}
+			_ = restarted.sendRound(t.Context(), &state, []string{address}, now) // it fails if the last probe times out
+		}
+		require.Equal(t, haveLost, len(coverage.JoinRuns(arrived)) > 1, "seed %d", seed)
+	}
+}
