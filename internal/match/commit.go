@@ -1,6 +1,8 @@
 package match
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -11,15 +13,49 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// CallerParameter is the query parameter of a commit that holds CallerDigest. kube-apiserver ignores it and logs it.
-const CallerParameter = "mintlogCaller"
+// The query parameters of a commit that hold CallerDigest and SenderDigest. kube-apiserver ignores them and logs them.
+const (
+	CallerParameter = "mintlogCaller"
+	SenderParameter = "mintlogSender"
+)
 
 // CallerDigest identifies the request that the mint server commits. user is the effective user, because the mint server
 // never sees an impersonator. The digest is stored in the archive, so its computation must not change.
 func CallerDigest(auditID string, operation ledger.Operation, user string) string {
-	user = strings.Trim(user, " \t") // HTTP drops outer white space
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%d:%s%d:%s", len(auditID), auditID, len(operation), operation, len(user), user))
-	return hex.EncodeToString(sum[:16])
+	return digest(auditID, string(operation), user)
+}
+
+// SenderDigest tells apart two requests that ran as one user, by the rest of what both the mint server and the audit log
+// know: the effective user's groups and credential ID, and the last source address. Its computation must not change either.
+func SenderDigest(auditID string, effective event.User, addresses []string) string {
+	address := ""
+	if len(addresses) > 0 {
+		address = addresses[len(addresses)-1]
+	}
+	credential := strings.Join(effective.Extra["authentication.kubernetes.io/credential-id"], ",")
+	return digest(append([]string{auditID, address, credential}, effective.Groups...)...)
+}
+
+func digest(values ...string) string {
+	sum := sha256.New()
+	for _, value := range values {
+		value = strings.Trim(value, " \t") // HTTP drops outer white space
+		fmt.Fprintf(sum, "%d:%s", len(value), value)
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:16])
+}
+
+type addressesKey struct{}
+
+// WithAddresses returns a context with the addresses in a request's X-Forwarded-For headers. kube-apiserver adds the last.
+func WithAddresses(ctx context.Context, forwardedFor []string) context.Context {
+	return context.WithValue(ctx, addressesKey{}, strings.Split(strings.Join(forwardedFor, ","), ","))
+}
+
+// Addresses returns what WithAddresses stored.
+func Addresses(ctx context.Context) []string {
+	addresses, _ := ctx.Value(addressesKey{}).([]string)
+	return addresses
 }
 
 // A Confirmation is what a commit says about a request with its audit ID.
@@ -27,7 +63,8 @@ type Confirmation int
 
 const (
 	NoDigest      Confirmation = iota // a release before 0.5.0 made the commit
-	Confirmed                         // it was made for this user and operation
+	Confirmed                         // it was made for this user, operation and sender
+	OtherSender                       // it was made for this user and operation, but the sender differs or a shipper has dropped its fields
 	Undecided                         // a RequestReceived event names another user, who may have impersonated the caller
 	SomebodyElses                     // it was made for another user or operation
 )
@@ -37,11 +74,16 @@ func Confirm(commit, request *event.Event) Confirmation {
 	_, query, _ := strings.Cut(commit.RequestURI, "?")
 	values, _ := url.ParseQuery(query) // it keeps the parts that parse
 	operation, _ := request.Operation()
-	switch digest := values.Get(CallerParameter); {
-	case digest == "":
+	caller := values.Get(CallerParameter)
+	isCaller := caller == CallerDigest(request.AuditID, operation, request.EffectiveUser())
+	sender := SenderDigest(request.AuditID, *cmp.Or(request.ImpersonatedUser, &request.User), request.SourceIPs)
+	switch {
+	case caller == "":
 		return NoDigest
-	case digest == CallerDigest(request.AuditID, operation, request.EffectiveUser()):
+	case isCaller && values.Get(SenderParameter) == sender:
 		return Confirmed
+	case isCaller:
+		return OtherSender
 	case request.Stage == event.RequestReceived:
 		return Undecided
 	}

@@ -75,6 +75,7 @@ type request struct {
 	namespace     string
 	credential    string
 	caller        string // the effective user that the front proxy named
+	sender        string // its match.SenderDigest
 	auditID       string
 	received      time.Time
 	preconditions v1alpha1.Preconditions
@@ -425,7 +426,7 @@ func (m *minter) send(ctx context.Context, d draft, secret *corev1.Secret) error
 		call = call.Timeout(time.Until(deadline))
 	}
 	return call.Namespace(d.namespace).Resource("secrets").Param("fieldManager", "mintlog").
-		Param(match.CallerParameter, match.CallerDigest(d.auditID, d.operation, d.caller)).
+		Param(match.CallerParameter, match.CallerDigest(d.auditID, d.operation, d.caller)).Param(match.SenderParameter, d.sender).
 		SetHeader(auditinternal.HeaderAuditID, d.auditID).MaxRetries(0).Body(body).Do(ctx).Error()
 }
 

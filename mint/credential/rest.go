@@ -37,6 +37,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/definition"
@@ -255,6 +256,7 @@ func newRequest(ctx context.Context, operation ledger.Operation, name string, bo
 		return r, apierrors.NewUnauthorized("the front proxy named no user")
 	}
 	r.caller = caller.GetName()
+	r.sender = match.SenderDigest(r.auditID, event.User{Groups: caller.GetGroups(), Extra: caller.GetExtra()}, match.Addresses(ctx))
 	if r.auditID == "" {
 		return r, apierrors.NewBadRequest("the request has no Audit-ID: it did not come through kube-apiserver, or lost it on the way")
 	}

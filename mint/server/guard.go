@@ -19,6 +19,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/internal/match"
 )
 
 // Limits of a request, in bytes. With --audit-log-truncate-enabled, kube-apiserver drops an audit event that grows too
@@ -82,7 +84,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !isRead(r) {
 		w.Header().Set("Cache-Control", "no-store")
 	}
-	g.next.ServeHTTP(w, r)
+	g.next.ServeHTTP(w, r.WithContext(match.WithAddresses(r.Context(), r.Header.Values("X-Forwarded-For"))))
 }
 
 // admit says why the request is refused, or nil. Of one that is not, the body is in memory.

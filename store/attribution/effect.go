@@ -8,6 +8,7 @@ type evidence struct {
 	// From the log.
 	committed      bool // it has a commit that confirms its user, and that no other request can own
 	presumed       bool // no other request can own its commit, which does not confirm its user
+	otherSender    bool // the commit that it can own was made for its user, but with another credential or address
 	neverCommitted bool // it is complete, and has no commit
 	writtenLater   bool // a newer change wrote the same Secret
 
@@ -56,10 +57,11 @@ func (c *Change) requestEffect() Effect {
 	lostByRestore := e.unlisted && !e.awaitsEvent && !e.accountLags
 	commitInDoubt := c.contested || c.uncertainCommit
 	ruledOutByHistory := commitInDoubt && e.unlisted && !c.Pending
+	doneByHistory := (e.named || e.Attributed) && !e.otherSender
 	switch {
 	case doneByLog && lostByRestore:
 		return EffectUndone
-	case doneByLog, e.named, e.Attributed:
+	case doneByLog, doneByHistory:
 		return EffectDone
 	case e.unattributed, e.Listed, e.Uncovered:
 		return EffectUnknown

@@ -201,7 +201,11 @@ func (c *Change) pair(related []*Change) {
 			continue
 		}
 		for _, rival := range related {
-			if rival != request && rival.rank() == request.rank() && rival.couldOwn(commit) {
+			if rival.rank() != request.rank() || !rival.couldOwn(commit) {
+				continue
+			}
+			rival.evidence.otherSender = match.Confirm(&commit.Event, &rival.Event) == match.OtherSender
+			if rival != request {
 				request.contested, rival.contested = true, true
 			}
 		}

@@ -167,13 +167,24 @@ func TestANameNeedsEvidence(t *testing.T) {
 	commit, withoutDigest := auditlog.Commit(jane, time.Millisecond), write(auditlog.MintServer, "update")
 	revoke, asJane := mint("jane", 503), mint("root", 503)
 	revoke.ObjectRef.Subresource, asJane.ImpersonatedUser = "revoke", &event.User{Username: "jane "}
+	forRoot := auditlog.Commit(asJane, time.Millisecond)
 	inGap := JoinOptions{Gaps: []gap.Gap{{From: noon, Until: noon.Add(time.Second)}}}
 	byJane := withAccount(testUID, -time.Hour, Operation{Operation: ledger.Mint, At: noon, By: "jane", ResponseUnknown: true})
 	f := func(name string, o JoinOptions, all []Record, want ...string) {
 		t.Run(name, func(t *testing.T) { expect(t, o, all, want...) })
 	}
 	f("the commit confirms the user", inGap, records("", jane, commit), "jane Mint Done")
-	f("the commit confirms the effective user", inGap, records("", asJane, commit), "root Mint Done")
+	f("the commit confirms the effective user", inGap, records("", asJane, forRoot), "root Mint Done")
+	f("the impersonator's request is lost", JoinOptions{}, records("", jane, forRoot), "jane Mint Unknown")
+	f("the history cannot overrule that", byJane, records("", jane, forRoot), "jane Mint Unknown")
+	f("the impersonator's request did not commit", JoinOptions{}, records("", asJane, commit), "root Mint Unknown")
+	for name, alter := range map[string]func(*event.Event){
+		"address":    func(e *event.Event) { e.SourceIPs = []string{"127.0.0.1", "10.0.0.8"} },
+		"credential": func(e *event.Event) { e.User.Extra = nil },
+		"group":      func(e *event.Event) { e.User.Groups = e.User.Groups[1:] },
+	} {
+		f("another "+name, byJane, records("", auditlog.With(jane, alter), commit), "jane Mint Unknown")
+	}
 	f("the commit decides between users", JoinOptions{}, records("", jane, ivan, commit), "jane Mint Done", "ivan Mint Failed")
 	f("two senders ran as the confirmed user", JoinOptions{}, records("", jane, later(asJane, -time.Second), commit), "jane Mint Unknown", "root Mint Unknown")
 	f("another user", JoinOptions{}, records("", ivan, commit), "mint Unasked Done", "ivan Mint Failed")
@@ -188,6 +199,8 @@ func TestANameNeedsEvidence(t *testing.T) {
 // Archived commits hold the digest, so it must never change.
 func TestCallerDigest(t *testing.T) {
 	assert.Equal(t, "fa72d8f59654aba56827332e5478d96f", match.CallerDigest("a-id", ledger.Mint, "jane")) // SHA-256 of "4:a-id4:Mint4:jane"
+	user := event.User{Groups: []string{"g"}, Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"JTI=1"}}}
+	assert.Equal(t, "8e9c2f9a85ea93350c5bc1902514f560", match.SenderDigest("a-id", user, []string{"forged", "::1"})) // of "4:a-id3:::15:JTI=11:g"
 }
 
 // Whichever events of several users' requests with one audit ID are lost, only the committed one is Done or Undone.

@@ -2,6 +2,7 @@
 package auditlog
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -93,6 +94,7 @@ func Commit(of event.Event, after time.Duration) event.Event {
 	commit := Write(of, after, MintServer, "update")
 	operation, _ := of.Operation()
 	commit.RequestURI += "?" + match.CallerParameter + "=" + match.CallerDigest(of.AuditID, operation, of.EffectiveUser())
+	commit.RequestURI += "&" + match.SenderParameter + "=" + match.SenderDigest(of.AuditID, *cmp.Or(of.ImpersonatedUser, &of.User), of.SourceIPs)
 	return commit
 }
 

@@ -1,7 +1,9 @@
 package attribution
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -12,18 +14,45 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 var strictRuns = flag.Int("strict-runs", 4, "how often TestWatermark runs who --strict and verify --strict under traffic")
+
+// logged returns the final events of a mint and of its commit from the audit logs.
+func (c *cluster) logged(t *testing.T, auditID string) (request, commit event.Event) {
+	wait.True(t, func() bool {
+		for _, log := range c.AuditLogs() {
+			text, err := os.ReadFile(log)
+			require.NoError(t, err)
+			for line := range bytes.Lines(text) {
+				var e event.Event
+				if !bytes.Contains(line, []byte(auditID)) || json.Unmarshal(line, &e) != nil || e.Stage != event.ResponseComplete {
+					continue
+				}
+				if _, isRequest := e.Operation(); isRequest {
+					request = e
+				} else if e.IsWrite() {
+					commit = e
+				}
+			}
+		}
+		return request.AuditID == auditID && commit.AuditID == auditID
+	})
+	return request, commit
+}
 
 func TestWatermark(t *testing.T) {
 	c := &cluster{Sandbox: sandbox.Open(t, sandbox.Options{Apiservers: 2, NoControllerManager: true})}
@@ -71,6 +100,22 @@ func TestWatermark(t *testing.T) {
 		asking.Wait()
 		stop()
 		minting.Wait()
+	})
+
+	t.Run("the audit log shows whose request a commit is", func(t *testing.T) {
+		direct, impersonated := jane, sandbox.Call{Person: operator, As: sandbox.Jane}
+		direct.AuditID, impersonated.AuditID = uuid.NewString(), uuid.NewString()
+		a := a
+		a.t = t
+		a.request(direct, "mint")
+		a.request(impersonated, "mint")
+		request, commit := c.logged(t, direct.AuditID)
+		asJane, commitAsJane := c.logged(t, impersonated.AuditID)
+		assert.Contains(t, commit.RequestURI, match.CallerParameter+"="+match.CallerDigest(direct.AuditID, ledger.Mint, sandbox.Jane))
+		assert.Equal(t, match.Confirmed, match.Confirm(&commit, &request))
+		assert.Equal(t, match.Confirmed, match.Confirm(&commitAsJane, &asJane))
+		request.AuditID = impersonated.AuditID
+		assert.Equal(t, match.OtherSender, match.Confirm(&commitAsJane, &request), "jane's own request with that audit ID")
 	})
 
 	t.Run("no answer shows a probe", func(t *testing.T) {
