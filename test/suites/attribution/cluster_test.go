@@ -101,7 +101,7 @@ func (c *cluster) awaitPublicKey(t *testing.T) {
 func (c *cluster) run(t *testing.T, person, line string) (string, error) {
 	words := strings.Fields(line + " -n " + acme)
 	out, err := c.Command(t.Context(), person, words[0], words[1:]...).CombinedOutput()
-	const progress = "querying VictoriaLogs …\n" // appears whenever who waits for a probe
+	const progress = "querying VictoriaLogs …\n" // appears on a busy machine
 	return strings.ReplaceAll(string(out), progress, ""), err
 }
 

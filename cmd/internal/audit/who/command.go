@@ -196,9 +196,6 @@ func (s *Search) run(ctx context.Context) (err error) {
 	case s.Follow:
 		return s.followChanges(ctx, q)
 	}
-	at, stop := printable.Progress(s.Progress)
-	defer stop()
-	at("querying VictoriaLogs …")
 	return s.Answer(ctx, q)
 }
 

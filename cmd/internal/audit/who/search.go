@@ -181,6 +181,11 @@ func (s *Search) Answer(ctx context.Context, q change.Query) error {
 	}
 	s.readAccounts(ctx, true)
 	s.await(ctx, q)
+	if s.files == nil {
+		at, stop := printable.Progress(s.Progress)
+		defer stop()
+		at("querying VictoriaLogs …")
+	}
 	count := 0
 	namespaces, searched, err := s.list(ctx, q, func(*attribution.Change) bool { count++; return count == s.Limit })
 	if err != nil {

@@ -3,7 +3,10 @@ package who
 import (
 	"bytes"
 	"context"
+	"io"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 	_ "time/tzdata"
 
@@ -61,4 +64,34 @@ func TestWhoTableDistinguishesARepeatedHour(t *testing.T) {
 	s.Source = loggedEvents{events: events, end: s.Now}
 	require.NoError(t, s.Answer(t.Context(), change.Query{}))
 	assert.Regexp(t, `\n02:10:00\+01:00 .*\n02:40:00\+02:00 `, out.String())
+}
+
+// slowSource takes its time to wait for events in transit, and to answer.
+type slowSource struct {
+	loggedEvents
+	queryTakes time.Duration
+}
+
+func (slowSource) Await(context.Context, time.Time) { time.Sleep(3 * time.Second) }
+
+func (s slowSource) Coverage(context.Context, change.Query, time.Time) (audit.Coverage, error) {
+	time.Sleep(s.queryTakes)
+	return audit.Coverage{}, nil
+}
+
+func (s slowSource) Requests(ctx context.Context, q audit.RequestQuery, _ audit.Collector) (audit.Coverage, error) {
+	return s.Coverage(ctx, change.Query{}, q.Now)
+}
+
+func TestProgressIsOnlyForSlowQueries(t *testing.T) {
+	for name, answer := range map[string]func(*Search, context.Context, change.Query) error{"changes": (*Search).Answer, "a Secret": (*Search).answerSecret} {
+		for _, takes := range []time.Duration{time.Second, 5 * time.Second} {
+			synctest.Test(t, func(t *testing.T) {
+				var progress bytes.Buffer
+				s := &Search{Options: &Options{Output: "json", Strict: true}, Source: slowSource{queryTakes: takes}, Out: io.Discard, Progress: &progress, Now: night}
+				require.NoError(t, answer(s, t.Context(), change.Query{}))
+				assert.Equal(t, takes > time.Second, strings.Contains(progress.String(), "querying"), "%s, %s", name, takes)
+			})
+		}
+	}
 }

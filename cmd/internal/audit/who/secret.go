@@ -24,11 +24,11 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 	query.EveryAddress, query.MaxRows = s.Output != "table", s.MaxRows
 	collector := NewCollector(query)
 	wantsReads := len(verbs) == 0 || slices.Contains(verbs, "get") || slices.Contains(verbs, "list")
+	s.await(ctx, q)
 	at, stop := printable.Progress(s.Progress)
 	if s.files == nil {
 		at("querying VictoriaLogs …")
 	}
-	s.await(ctx, q)
 	covered, err := s.Source.Requests(ctx, audit.RequestQuery{
 		Start: q.Start, End: q.End, Now: s.Now, Namespace: s.Namespace, Secret: s.Secret,
 		Sender: s.By[strings.LastIndexByte(s.By, '/')+1:], NeedsReads: wantsReads,
