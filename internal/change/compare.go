@@ -42,12 +42,17 @@ func (s *Stored) Signer() ed25519.PublicKey {
 type Missing struct {
 	Row
 	Correction bool // the change has a row, which says something else
+	// Doubted is the event of the change if the row would say "failed" or "intrusion" in covered time.
+	Doubted *event.Event
 }
 
 // A Comparison takes the stored rows of a period, and then its changes.
 type Comparison struct {
 	Stored  map[string][]*Stored // by change ID
 	Missing map[string]Missing   // by change ID
+	// ShowsAbsence says whether a new row may conclude from the absence of an event's request or commit. Nil always allows it.
+	// A stored row is not judged by it: that was written in covered time, or by a release that sent no probes.
+	ShowsAbsence func(*event.Event) bool
 
 	cluster string
 }
@@ -88,8 +93,26 @@ func (c *Comparison) AddChange(change *attribution.Change) {
 	_, contradicted := c.Missing[ids[0]]
 	if !hasRows && isFinal(change) && change.Effect != attribution.EffectRefused && change.Class.Outcome != attribution.DryRun &&
 		(!contradicted || change.Effect == attribution.EffectDone) {
-		c.Missing[ids[0]] = Missing{Row: render(c.cluster, change, ids[0], 1)}
+		c.Missing[ids[0]] = c.missing(change, ids[0], 1)
 	}
+}
+
+func (c *Comparison) missing(change *attribution.Change, id string, revision int) Missing {
+	m := Missing{Correction: revision > 1}
+	restsOnAbsence := change.Effect == attribution.EffectFailed || change.Class.Kind() == attribution.KindCommit && !change.InGap
+	if restsOnAbsence && c.ShowsAbsence != nil && !c.ShowsAbsence(&change.Event) {
+		change, m.Doubted = doubted(*change), &change.Event
+	}
+	m.Row = render(c.cluster, change, id, revision)
+	return m
+}
+
+// doubted returns a change as it reads in uncovered time.
+func doubted(change attribution.Change) *attribution.Change {
+	if change.InGap = true; change.Effect == attribution.EffectFailed {
+		change.Effect = attribution.EffectUnknown
+	}
+	return &change
 }
 
 func isFinal(c *attribution.Change) bool { return !c.Pending || Conclusive(c.Class) }
@@ -103,7 +126,7 @@ func (c *Comparison) compare(id string, change *attribution.Change) {
 	if slices.ContainsFunc(rows, func(s *Stored) bool { return s.Matches && s.revision == newest }) {
 		delete(c.Missing, id)
 	} else if isFinal(change) {
-		c.Missing[id] = Missing{Row: render(c.cluster, change, id, min(newest+1, maxRevision)), Correction: true}
+		c.Missing[id] = c.missing(change, id, min(newest+1, maxRevision))
 	}
 }
 
@@ -112,19 +135,12 @@ func (c *Comparison) describes(s *Stored, id string, change *attribution.Change)
 	says := func(change *attribution.Change) bool {
 		return s.digest == render(c.cluster, change, id, s.revision).digest()
 	}
-	if says(change) {
+	if says(change) || says(doubted(*change)) { // the archiver knew of a loss, which may be forgotten by now
 		return true
 	}
-	other := *change
-	switch {
-	case change.Presumed(): // as 0.4.0 wrote it
-		other.Effect = attribution.EffectDone
-	case change.Effect == attribution.EffectFailed: // the archiver knew of a loss, which may be forgotten by now
-		other.Effect = attribution.EffectUnknown
-	default: // the same for a commit without a request
-		other.InGap = true
-	}
-	return says(&other)
+	by040 := *change
+	by040.Effect = attribution.EffectDone
+	return change.Presumed() && says(&by040)
 }
 
 // SignedGaps returns the gaps in the signed events, all open: a replay closes a gap with unsigned events, which no row

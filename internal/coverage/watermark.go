@@ -73,13 +73,6 @@ func (w Watermarks) End() (end time.Time) {
 	return end
 }
 
-// Covers reports whether no hole overlaps a period. Time before probes were required has none.
-func (w Watermarks) Covers(from, until time.Time) bool {
-	return !slices.ContainsFunc(w.Holes(), func(hole Span) bool {
-		return until.After(hole.From) && (hole.Until.IsZero() || from.Before(hole.Until))
-	})
-}
-
 // Holes returns the periods that probes should cover and do not, oldest first. The last one has no end.
 func (w Watermarks) Holes() (holes []Span) {
 	var reached Run // that ends last, so far

@@ -40,12 +40,16 @@ func TestWatermarksOfLostProbes(t *testing.T) {
 		split := random.IntN(len(arrived) + 1) // between two archivers
 		w := NewWatermarks(slices.Concat(JoinRuns(arrived[:split]), JoinRuns(arrived[split:])), time.Time{})
 		w.RequiredFrom = began
+		covers := func(at time.Time) bool {
+			_, isMissing := (&Coverage{Missing: w.Holes()}).Explain(at, at)
+			return !isMissing
+		}
 		for round := range rounds {
 			middle := at(round, 0).Add(15 * time.Second)
-			require.Equal(t, round+1 < rounds && whole[round] && whole[round+1], w.Covers(middle, middle), "seed %d, after round %d", seed, round)
+			require.Equal(t, round+1 < rounds && whole[round] && whole[round+1], covers(middle), "seed %d, after round %d", seed, round)
 		}
-		require.Equal(t, whole[0], w.Covers(began.Add(time.Second), began.Add(time.Second)), "seed %d, before the first round", seed)
-		require.True(t, w.Covers(began.Add(-time.Hour), began), "seed %d, before the upgrade", seed)
+		require.Equal(t, whole[0], covers(began.Add(time.Second)), "seed %d, before the first round", seed)
+		require.True(t, covers(began.Add(-time.Second)), "seed %d, before the upgrade", seed)
 	}
 }
 

@@ -46,22 +46,21 @@ func (a *Archive) chunks(ctx context.Context, r timeRange) (chunks []timeRange, 
 
 // compareChanges compares the change rows of a chunk with the changes that follow from the events whose seal rows
 // trusts accepts.
-func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeOptions, trusts func(seal row) (bool, error)) (*change.Comparison, error) {
-	comparison := change.NewComparison(a.cluster)
+func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeOptions, comparison *change.Comparison, trusts func(seal row) (bool, error)) error {
 	err := a.scan(ctx, chunk.from.Add(-attribution.CommitBefore), chunk.to.Add(attribution.CommitAfter), change.Source, "", func(r row) error {
 		comparison.AddStored(change.Row(r))
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	signed := *a
 	signed.trusts, o.Wanted = &trusts, comparison.Wants
 	cutOff, err := a.isCutOff(ctx, chunk.from)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return comparison, signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to}, o, func(c *attribution.Change) error {
+	return signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to}, o, func(c *attribution.Change) error {
 		if !cutOff || !dependsOnDayBefore(c, chunk.from.Truncate(oneDay)) {
 			comparison.AddChange(c)
 		}

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
@@ -67,11 +69,7 @@ func (d *deriver) step(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	awaitsProbe, err := d.awaitingProbes(ctx, horizon)
-	if err != nil {
-		return false, err
-	}
-	d.plan(horizon, func(p period) bool { return p.after > d.stored || awaitsProbe(p) })
+	d.plan(horizon, d.stored)
 	for _, queue := range []*periods{&d.recent, &d.old} {
 		p, due := queue.pop(horizon)
 		if !due {
@@ -193,12 +191,18 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	o := ChangeOptions{Own: d.options.Own, JoinOptions: attribution.JoinOptions{Now: horizon.Add(d.options.Deadline), Deadline: d.options.Deadline}}
 	querying, cancel := context.WithTimeout(ctx, queriesTimeout)
 	defer cancel()
-	uncovered, err := d.uncovered(querying, chunk.timeRange)
+	removed, err := d.removed(querying, chunk.timeRange)
 	if err != nil {
 		return err
 	}
-	o.Gaps = slices.Concat(change.SignedGaps(d.gaps), uncovered)
-	comparison, err := d.options.Archive.compareChanges(querying, chunk.timeRange, o, func(seal row) (bool, error) {
+	probed, watermark, err := d.probed(querying, chunk.timeRange)
+	if err != nil {
+		return err
+	}
+	o.Gaps = slices.Concat(change.SignedGaps(d.gaps), removed)
+	comparison := change.NewComparison(d.options.Archive.cluster)
+	comparison.ShowsAbsence = func(e *event.Event) bool { return probed.ShowsAbsence(e, watermark, d.options.Deadline) }
+	err = d.options.Archive.compareChanges(querying, chunk.timeRange, o, comparison, func(seal row) (bool, error) {
 		trusted, err := d.trusts(ctx, seal)
 		if last, _ := readTime(seal, fieldTime); !trusted && err == nil {
 			d.span.Skipped = latest(d.span.Skipped, last)
@@ -208,23 +212,36 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	if err != nil {
 		return err
 	}
+	// A row that is written in uncovered time keeps its doubt, so it first waits for probes that are only late.
+	held := period{heldSince: cmp.Or(chunk.heldSince, time.Now()), retryAt: time.Now().Add(2 * d.options.Wait)}
+	awaitsProbe := func(e *event.Event) bool {
+		return time.Since(held.heldSince) < d.probePatience() || coverage.AwaitsWatermark(e, watermark, d.options.Deadline)
+	}
 	var rows []change.Row
 	bounds := d.bounds(ctx)
 	for _, missing := range comparison.Missing {
-		if bounds.takes(missing.Time(), time.Now()) {
+		switch at := missing.Time(); {
+		case !bounds.takes(at, time.Now()):
+			d.span.Skipped = latest(d.span.Skipped, at)
+		case missing.Doubted != nil && awaitsProbe(missing.Doubted):
+			held.from, held.to = earliestKnown(held.from, at), latest(held.to, at.Add(time.Microsecond))
+		default:
 			rows = append(rows, missing.Row)
-		} else {
-			d.span.Skipped = latest(d.span.Skipped, missing.Time())
 		}
+	}
+	if !held.to.IsZero() {
+		held.sealed = latest(chunk.sealed, held.from)
+		d.checked.forget(chunk.timeRange)
+		d.waiting = append(d.waiting, held)
 	}
 	if len(rows) == 0 {
 		return nil
 	}
-	after, err := d.uncovered(querying, chunk.timeRange)
+	after, err := d.removed(querying, chunk.timeRange)
 	if err != nil {
 		return err
 	}
-	if len(after) > len(uncovered) {
+	if len(after) > len(removed) {
 		return errors.New("VictoriaLogs lost rows while they were compared")
 	}
 	d.checked.forget(chunk.timeRange)

@@ -1,10 +1,10 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -19,50 +19,34 @@ func (d *deriver) probePatience() time.Duration {
 	return max(d.options.Deadline, 2*d.options.Settle)
 }
 
-func (d *deriver) watermarks(ctx context.Context, from time.Time) (coverage.Watermarks, error) {
-	return d.options.Archive.Watermarks(ctx, from, func(key ed25519.PublicKey) bool { return key.Equal(d.options.Key.Public()) })
+// probed returns the holes around a chunk that are overdue, and the watermark after which events may be in transit.
+func (d *deriver) probed(ctx context.Context, chunk timeRange) (c coverage.Coverage, watermark time.Time, err error) {
+	known := coverage.Archive{Now: time.Now(), Patience: d.probePatience()}
+	isOwn := func(key ed25519.PublicKey) bool { return key.Equal(d.options.Key.Public()) }
+	if known.Watermarks, err = d.options.Archive.Watermarks(ctx, chunk.from.Add(-attribution.CommitAfter), isOwn); err != nil {
+		return c, watermark, err
+	}
+	d.chain.mu.Lock()
+	known.Watermarks.RequiredFrom = earliestKnown(known.Watermarks.RequiredFrom, d.chain.requiredFrom)
+	d.chain.mu.Unlock()
+	c.Missing, watermark = known.Unprobed()
+	return c, watermark, nil
 }
 
-// awaitingProbes returns a function that reports whether a period should wait for the probes that follow its events. A
-// row that was written in uncovered time keeps its doubt, so events that are only late must not get one.
-func (d *deriver) awaitingProbes(ctx context.Context, horizon time.Time) (func(period) bool, error) {
-	mayWait := func(p period) bool {
-		isNew := time.Since(latest(p.sealed, d.span.From)) < d.options.Deadline+d.probePatience()
-		return isNew && p.size != oneChunk && !p.to.After(horizon)
-	}
-	from := horizon
-	for _, p := range d.waiting {
-		if mayWait(p) {
-			from = earliest(from, p.to)
-		}
-	}
-	if !slices.ContainsFunc(d.waiting, mayWait) {
-		return mayWait, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, queriesTimeout)
-	defer cancel()
-	w, err := d.watermarks(ctx, from)
-	lead := min(d.options.Deadline, attribution.CommitAfter)
-	return func(p period) bool { return mayWait(p) && !w.Covers(p.to, p.to.Add(lead)) }, err
-}
+func earliestKnown(a, b time.Time) time.Time { return earliest(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// uncovered returns the times around a chunk in which the absence of an event proves nothing, although no gap may be
-// recorded: batches are missing, as after a restore of VictoriaLogs, or no probe got through.
-func (d *deriver) uncovered(ctx context.Context, chunk timeRange) (gaps []gap.Gap, err error) {
+// removed returns the times around a chunk of which batches are missing, as after a restore of VictoriaLogs.
+func (d *deriver) removed(ctx context.Context, chunk timeRange) (gaps []gap.Gap, err error) {
 	heads, _, err := NewestSeals(ctx, d.options.Stream)
 	if err != nil && !errors.Is(err, stream.ErrNotFound) {
 		return nil, err
 	}
-	known := coverage.Archive{Now: time.Now(), Retention: d.bounds(ctx).past, Patience: d.probePatience()}
+	known := coverage.Archive{Now: time.Now(), Retention: d.bounds(ctx).past}
 	around := Query{Start: chunk.from, End: chunk.to}.widened()
 	if err := d.options.Archive.surveySeals(ctx, around, heads, &known); err != nil {
 		return nil, err
 	}
-	if known.Watermarks, err = d.watermarks(ctx, around.Start); err != nil {
-		return nil, err
-	}
-	holes, _ := known.Unprobed()
-	for _, span := range slices.Concat(known.Removed, holes) {
+	for _, span := range known.Removed {
 		// A span has times of reception, which precede those of a gap.
 		gaps = append(gaps, gap.Gap{From: span.From.Add(ledger.RequestLimit + ledger.ClockSkew), Until: span.Until, FoundAt: known.Now})
 	}

@@ -11,12 +11,13 @@ const recentWindow = 10 * time.Minute
 // A period is a time range whose change rows must be compared with its events.
 type period struct {
 	timeRange
-	size     periodSize
-	after    uint64    // the batch that must be stored first
-	sealed   time.Time // when its oldest new event was sealed; zero if unknown
-	writes   int       // how often missing rows were written
-	failures int       // of its queries, in a row
-	retryAt  time.Time
+	size      periodSize
+	after     uint64    // the batch that must be stored first
+	sealed    time.Time // when its oldest new event was sealed; zero if unknown
+	writes    int       // how often missing rows were written
+	failures  int       // of its queries, in a row
+	retryAt   time.Time
+	heldSince time.Time // when its rows began to wait for probes
 }
 
 type periodSize int
@@ -52,6 +53,7 @@ func (q periods) merged() (merged periods) {
 		}
 		m := &merged[last]
 		m.to, m.sealed, m.writes, m.size = latest(m.to, p.to), earliest(m.sealed, p.sealed), min(m.writes, p.writes), anySize
+		m.heldSince = earliestKnown(m.heldSince, p.heldSince)
 	}
 	return merged
 }
@@ -63,12 +65,12 @@ type schedule struct {
 }
 
 // plan refills the empty queues with the periods that are due. Until then they wait, and merge with newer ones.
-func (s *schedule) plan(horizon time.Time, isEarly func(period) bool) {
+func (s *schedule) plan(horizon time.Time, stored uint64) {
 	var recent, old, later periods
 	boundary, now := horizon.Add(-recentWindow), time.Now()
 	for _, p := range s.waiting {
 		switch {
-		case isEarly(p) || p.to.After(horizon) || now.Before(p.retryAt):
+		case p.after > stored || p.to.After(horizon) || now.Before(p.retryAt):
 			later = append(later, p)
 		case p.size == wholeArchive || !p.to.After(boundary):
 			old = append(old, p)

@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"context"
+	"crypto/ed25519"
 	"fmt"
 	"io"
 	"net/http"
@@ -123,30 +124,123 @@ func TestRestoreYieldsNoFalseRows(t *testing.T) {
 	assert.Equal(t, []string{mayBeMissing, "new password, perhaps" + byIvan}, restored.said("same-audit-id"))
 }
 
+func minute(n int) time.Time { return changeEpoch.Add(time.Duration(n) * time.Minute) }
+
+// The rows of absentEvents.
+var (
+	concluded = []string{"mint failed" + byJane, byNobody}
+	doubted   = []string{mayBeMissing, "new password, perhaps" + byJane}
+)
+
+// absentEvents are a request without a commit, and a commit without a request.
+func absentEvents(name string, at time.Time) []event.Event {
+	failed := auditlog.At(mintOf(name, 503), at.Truncate(time.Millisecond))
+	unasked := committed(failed)
+	unasked.AuditID = "other"
+	return []event.Event{failed, unasked}
+}
+
+func (v *victoriaLogs) addWatermarks(t *testing.T, runs ...coverage.Run) {
+	for _, run := range runs {
+		require.NoError(t, v.archive().insert(t.Context(), compress([][]byte{marshal(watermark{Run: run}.row(DefaultCluster, testKey, run.Until))})))
+	}
+}
+
 func TestRowsConcludeFromAbsenceOnlyWhereProbesArrived(t *testing.T) {
 	t.Parallel()
+	t.Run("between watermarks", func(t *testing.T) {
+		t.Parallel()
+		v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+		v.addWatermarks(t, coverage.Run{Series: 1, First: 1, Last: 20, From: minute(0), Until: minute(10)}, coverage.Run{Series: 1, First: 41, Last: 60, From: minute(20), Until: minute(30)})
+		want := map[int][]string{-5: concluded, 8: concluded, 15: doubted, 25: concluded, 35: doubted}
+		for n := range want {
+			require.NoError(t, s.Publish(t.Context(), absentEvents(fmt.Sprint("minute", n), minute(n))))
+		}
+		startArchiver(t, deriving(v.archive(), s))
+		span := derived(t, v, s)
+		for n, rows := range want {
+			assert.Equal(t, rows, v.said(fmt.Sprint("minute", n)), "minute %d", n)
+		}
+		assert.Empty(t, findings(verifyRows(t, v.archive(), span)))
+	})
+
+	t.Run("a new installation in which no probe passes", func(t *testing.T) {
+		t.Parallel()
+		v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+		require.NoError(t, s.Publish(t.Context(), []event.Event{mintOf("first", 201)}))
+		runPass(t, v.archive(), s)
+		require.NoError(t, s.Publish(t.Context(), absentEvents("unprobed", time.Now())))
+		runPass(t, v.archive(), s)
+		assert.Equal(t, doubted, v.said("unprobed"))
+	})
+
+	t.Run("an upgraded installation in which no probe passes", func(t *testing.T) {
+		t.Parallel()
+		v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+		_, err := s.AppendBatch(t.Context(), append(marshal(envelope{Batch: newID()}), compress(nil)...), 0)
+		require.NoError(t, err)
+		runPass(t, v.archive(), s)
+		require.NoError(t, s.Publish(t.Context(), absentEvents("unproven", time.Now())))
+		runPass(t, v.archive(), s)
+		assert.Equal(t, concluded, v.said("unproven"))
+	})
+
+	t.Run("before the first watermark of a new key", func(t *testing.T) {
+		t.Parallel()
+		v, p := startVictoriaLogs(t), newProbedArchive(t)
+		o := deriving(v.archive(), p.stream)
+		p.archive, o.Own = o.Archive, attribution.Components([]string{auditlog.MintServer, proberUser})
+		_, stop := startArchiver(t, o)
+		p.pass(1)
+		settled(t, p.stream)
+		stop()
+		require.NoError(t, p.stream.Publish(t.Context(), slices.Concat(absentEvents("upgraded", p.at(-10)), absentEvents("rotated", p.at(10)))))
+		_, o.Key, _ = ed25519.GenerateKey(nil)
+		startArchiver(t, o)
+		derived(t, v, p.stream)
+		assert.Equal(t, concluded, v.said("upgraded"))
+		assert.Equal(t, doubted, v.said("rotated"))
+	})
+
+	t.Run("a row waits for the watermark", func(t *testing.T) {
+		t.Parallel()
+		v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+		at := time.Now().Add(-time.Minute)
+		run := coverage.Run{Series: 1, First: 1, Last: 20, From: minute(0), Until: at.Add(time.Second)}
+		v.addWatermarks(t, run)
+		created := auditlog.Write(auditlog.At(mintOf("created", 0), at), 0, auditlog.MintServer, "create")
+		require.NoError(t, s.Publish(t.Context(), append(absentEvents("late", at), created)))
+		o := deriving(v.archive(), s)
+		o.Deadline = 50 * time.Second
+		startArchiver(t, o)
+		wait.True(t, func() bool { return len(v.said("created")) > 0 }, "other rows do not wait")
+		assert.Empty(t, v.said("late"))
+		run.Last, run.Until = run.Last+1, time.Now()
+		v.addWatermarks(t, run)
+		wait.Equal(t, concluded, func() []string { return v.said("late") })
+	})
+}
+
+// 0.4.0 sends no probes, so a rollback leaves a hole between two series.
+func TestRowsOfARollback(t *testing.T) {
+	t.Parallel()
 	v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
-	minute := func(n int) time.Time { return changeEpoch.Add(time.Duration(n) * time.Minute) }
-	var lines [][]byte
-	for _, run := range []coverage.Run{{Series: 1, First: 1, Last: 20, From: minute(0), Until: minute(10)}, {Series: 1, First: 41, Last: 60, From: minute(20), Until: minute(30)}} {
-		lines = append(lines, marshal(watermark{Run: run}.row(DefaultCluster, testKey, run.Until)))
+	v.addWatermarks(t, coverage.Run{Series: 1, First: 1, Last: 20, From: minute(0), Until: minute(10)}, coverage.Run{Series: 2, First: 1, Last: 20, From: minute(20), Until: minute(30)})
+	timedOut := auditlog.At(mintOf("timed-out", 503), minute(15))
+	events := append(absentEvents("absent", minute(15)), timedOut)
+	for i, effect := range []attribution.Effect{attribution.EffectFailed, attribution.EffectDone, attribution.EffectDone} {
+		c := attribution.NewChange(attribution.Record{Event: events[i], Class: attribution.Classify(&events[i], mintServer)})
+		c.Effect = effect
+		r := change.First(DefaultCluster, c)
+		r.Sign(testKey)
+		require.NoError(t, v.archive().insert(t.Context(), compress([][]byte{marshal(r)})))
 	}
-	require.NoError(t, v.archive().insert(t.Context(), compress(lines)))
-	covered, uncovered := []string{"mint failed" + byJane, byNobody}, []string{mayBeMissing, "new password, perhaps" + byJane}
-	want := map[int][]string{-5: covered, 8: covered, 15: uncovered, 25: covered, 35: uncovered}
-	var events []event.Event
-	for n := range want {
-		failed := auditlog.At(mintOf(fmt.Sprint("minute", n), 503), minute(n))
-		unasked := committed(failed)
-		unasked.AuditID = "other"
-		events = append(events, failed, unasked)
-	}
-	require.NoError(t, s.Publish(t.Context(), events))
+	before := victorialogs.Rows(t, v.URL, changeStream)
+	require.Len(t, before, 3)
+	require.NoError(t, s.Publish(t.Context(), append(events, committedBy040(timedOut))))
 	startArchiver(t, deriving(v.archive(), s))
 	span := derived(t, v, s)
-	for n, rows := range want {
-		assert.Equal(t, rows, v.said(fmt.Sprint("minute", n)), "minute %d", n)
-	}
+	assert.ElementsMatch(t, before, victorialogs.Rows(t, v.URL, changeStream))
 	assert.Empty(t, findings(verifyRows(t, v.archive(), span)))
 }
 
@@ -217,7 +311,7 @@ func TestNewRowsDoNotWaitForAFailingDay(t *testing.T) {
 	wait.True(t, refused.Load)
 	unasked := committed(auditlog.At(mintOf("unasked", 0), time.Now().Truncate(time.Millisecond)))
 	require.NoError(t, s.Publish(t.Context(), []event.Event{unasked}))
-	wait.Equal(t, []string{byNobody}, func() []string { return v.said("unasked") })
+	wait.Equal(t, []string{mayBeMissing}, func() []string { return v.said("unasked") })
 	wait.True(t, func() bool { return len(v.said("postgres-orders")) == 1 }, "the day before it")
 	span, err := ChangeRowSpan(t.Context(), s)
 	require.NoError(t, err)

@@ -197,8 +197,9 @@ type envelope struct {
 	Since   time.Time `json:"since"`
 	Heads   Heads     `json:"heads"` // once this batch is there
 
-	SealedAt   time.Time `json:"sealedAt,omitzero"`
-	ProvenFrom time.Time `json:"provenFrom,omitzero"`
+	SealedAt     time.Time `json:"sealedAt,omitzero"`
+	ProvenFrom   time.Time `json:"provenFrom,omitzero"`
+	RequiredFrom time.Time `json:"requiredFrom,omitzero"`
 	// FirstChange and LastChange are the times of the rows in a batch of change rows, which has no others.
 	FirstChange time.Time   `json:"firstChange,omitzero"`
 	LastChange  time.Time   `json:"lastChange,omitzero"`

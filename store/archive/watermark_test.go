@@ -66,7 +66,12 @@ func (p *probedArchive) pass(number int64, before ...event.Event) {
 }
 
 func (p *probedArchive) coversAfter(number int64) bool {
-	return p.watermarks().Covers(p.at(number).Add(time.Second), p.at(number+1).Add(-time.Second))
+	return covers(p.watermarks(), p.at(number).Add(time.Second), p.at(number+1).Add(-time.Second))
+}
+
+func covers(w coverage.Watermarks, from, until time.Time) bool {
+	_, isMissing := (&coverage.Coverage{Missing: w.Holes()}).Explain(from, until)
+	return !isMissing
 }
 
 func (p *probedArchive) export(filter string) string {
@@ -131,7 +136,7 @@ func TestWatermark(t *testing.T) {
 
 		fromHole, err := p.archive.Watermarks(t.Context(), p.at(4), func(ed25519.PublicKey) bool { return true })
 		require.NoError(t, err)
-		assert.False(t, fromHole.Covers(p.at(4), p.at(4).Add(time.Second)))
+		assert.False(t, covers(fromHole, p.at(4), p.at(4).Add(time.Second)))
 	})
 }
 

@@ -72,6 +72,12 @@ func (w *watermarker) split(messages []*stream.Message) (events, probes []*strea
 
 // add takes probes, once the events that were fetched with them are sealed.
 func (w *watermarker) add(probes []*stream.Message) {
+	for _, m := range probes {
+		probe, _ := coverage.ProbeOf(&m.Event)
+		w.chain.mu.Lock()
+		w.chain.requiredFrom = earliestKnown(w.chain.requiredFrom, time.Unix(probe.Series, 0).UTC())
+		w.chain.mu.Unlock()
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.arrived = append(w.arrived, probes...)

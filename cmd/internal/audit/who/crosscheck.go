@@ -263,8 +263,9 @@ func (c *Checker) conclude(r *Row) {
 	at := r.at()
 	namespace, credential := r.Event.Account()
 	a := c.accounts[[2]string{namespace, credential}]
+	isCovered := c.Coverage.ShowsAbsence(&r.Event, c.Watermark, c.Deadline)
 	if r.Class.Kind() == attribution.KindCommit {
-		r.InGap = r.InGap || c.lacks(at.Add(-ledger.WriteBudget-ledger.ClockSkew), at)
+		r.InGap = r.InGap || !isCovered
 	}
 	if !r.Class.IsRequest() {
 		return
@@ -274,7 +275,7 @@ func (c *Checker) conclude(r *Row) {
 	attributed := r.Entry != nil && r.Entry.By != ""
 	match.Corroborate(r.Change, match.Corroboration{
 		Listed: r.Entry != nil, Attributed: attributed,
-		Uncovered: beyondHistory || c.lacks(at.Add(time.Millisecond), at.Add(attribution.CommitAfter)),
+		Uncovered: beyondHistory || !isCovered,
 	})
 	if attributed && onlyReceived && r.Event.User.Username == r.Entry.ImpersonatedBy {
 		r.nameFromHistory()
@@ -284,12 +285,6 @@ func (c *Checker) conclude(r *Row) {
 		c.Coverage.Exclude(*a.unbounded)
 		a.unbounded = nil
 	}
-}
-
-// lacks reports whether a part of a period is not covered.
-func (c *Checker) lacks(from, until time.Time) bool {
-	_, found := c.Coverage.Explain(from, until)
-	return found || !c.Watermark.IsZero() && from.After(c.Watermark)
 }
 
 // reaches reports whether the history would list an operation of that time.

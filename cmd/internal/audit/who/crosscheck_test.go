@@ -82,7 +82,14 @@ func TestChecker(t *testing.T) {
 		"a failure in uncovered time": {events: []event.Event{mint(100, 503)}, missing: lost, rows: "100 Unknown jane", spans: "RemovedRows 50 150"},
 		"a commit in uncovered time":  {events: []event.Event{commit(100)}, missing: lost, rows: "100 Done (excused)", spans: "RemovedRows 50 150"},
 		"an intrusion":                {events: []event.Event{commit(100)}, entries: []audit.Entry{entry(1, 100, "")}, rows: "100 Done"},
-		"clocks ten minutes apart":    {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
+		"a failure just before the watermark": {
+			events: []event.Event{mint(100, 503)}, options: CheckOptions{Watermark: second(170)}, rows: "100 Unknown jane",
+		},
+		"a failure well before the watermark": {
+			events: []event.Event{mint(100, 503)}, options: CheckOptions{Watermark: second(180)}, rows: "100 Failed jane",
+		},
+		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
+		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just before the range": {
 			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{Start: second(101)},
 		},
