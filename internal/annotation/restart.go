@@ -1,9 +1,25 @@
 package annotation
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // RestartPrefix, followed by the name of a target Secret, is the annotation that a switch puts on pod templates.
 const RestartPrefix = "switch.mintlog.github.io/"
+
+// Switch is the key of the record that a switch keeps on its target Secret.
+const Switch = "mintlog.github.io/switch"
+
+var recordedCredential = regexp.MustCompile(`"credential":"([^"]+)"`)
+
+// SwitchedCredentials returns the credentials that such a record names, in any of its versions.
+func SwitchedCredentials(record string) (names []string) {
+	for _, match := range recordedCredential.FindAllStringSubmatch(record, -1) {
+		names = append(names, match[1])
+	}
+	return names
+}
 
 // RestartedFor reports whether the value of that annotation shows that the Secret held the password of this operation.
 func RestartedFor(value, operationID string) bool {

@@ -6,6 +6,7 @@ package jsonscan
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 )
 
 // The portable search looks at four bytes out of every step. Wherever a run of bytes lies, one of those samples falls
@@ -23,14 +24,20 @@ type Word struct {
 	Text string
 	// Rare is the offset of nine bytes of Text, or at least its last six, that seldom occur in other text. It only affects speed.
 	Rare int
+	// AnyCase ignores the case of an ASCII text, which may then be shorter than Shortest.
+	AnyCase bool
 }
 
 // escapes match the JSON escapes of lower-case letters and of the dot.
 var escapes = []Word{{Text: `\u006`}, {Text: `\u007`}, {Text: `\u002e`}, {Text: `\u002E`}}
 
+// nameEscapes match the JSON escapes of digits, capitals, the underscore and the hyphen.
+var nameEscapes = []Word{{Text: `\u003`, AnyCase: true}, {Text: `\u004`, AnyCase: true}, {Text: `\u005`, AnyCase: true}, {Text: `\u002d`, AnyCase: true}}
+
 // A Set is safe for concurrent use.
 type Set struct {
 	words   []Word
+	anyCase []Word // those of words that have no samples
 	samples []sample
 	hashes  [1 << 14]uint8 // 1 for the hash of each sample
 	vector  vectorTables
@@ -45,8 +52,15 @@ type sample struct {
 
 // NewSet returns a Set of the words.
 func NewSet(words ...Word) *Set {
+	if slices.ContainsFunc(words, func(w Word) bool { return w.AnyCase }) {
+		words = slices.Concat(words, nameEscapes)
+	}
 	s := &Set{words: words}
 	for _, w := range words {
+		if w.AnyCase {
+			s.anyCase = append(s.anyCase, w)
+			continue
+		}
 		rare := []byte(w.Text[w.Rare:])
 		s.short = s.short || len(rare) < run
 		for i := range min(step, len(rare)-3) {
@@ -70,14 +84,19 @@ func hasAt(b []byte, at int, text string) bool {
 // matchAt reports whether the rare part of one of the words starts at that offset.
 func matchAt(b []byte, at int, words []Word) bool {
 	for _, w := range words {
-		if b[at] == w.Text[w.Rare] && hasAt(b, at-w.Rare, w.Text) {
+		const lowerCase = 0x20
+		start := at - w.Rare
+		if b[at]|lowerCase != w.Text[w.Rare]|lowerCase || start < 0 || start+len(w.Text) > len(b) {
+			continue
+		}
+		if text := b[start : start+len(w.Text)]; string(text) == w.Text || w.AnyCase && bytes.EqualFold(text, []byte(w.Text)) {
 			return true
 		}
 	}
 	return false
 }
 
-// indexPortable works in spans, so that neither of its two searches runs far past a match of the other.
+// indexPortable works in spans, so that none of its searches runs far past a match of another.
 func (s *Set) indexPortable(b []byte) int {
 	const span = 64 * stride
 	for from := 0; from < len(b); from += span {
@@ -86,7 +105,13 @@ func (s *Set) indexPortable(b []byte) int {
 		if s.short {
 			at = min(at, s.indexWords(b, from+step/2, at))
 		}
-		if at = indexEscape(b, from, min(at, end)); at < end {
+		at = indexEscape(b, from, min(at, end))
+		for i := from; s.anyCase != nil && i < at; i++ {
+			if matchAt(b, i, s.anyCase) {
+				return i
+			}
+		}
+		if at < end {
 			return at
 		}
 	}

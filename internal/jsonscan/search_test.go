@@ -8,8 +8,9 @@ import (
 )
 
 var (
-	set       = NewSet(Word{"credentials.cozystack.io", 9}, Word{`.account"`, 0}, Word{"secrets.lux.network", 6}, Word{`"secrets"`, 0})
-	reference = regexp.MustCompile(`credentials\.cozystack\.io|\.account"|secrets\.lux\.network|"secrets"|\\u00([67][\x00-\x7f]|2[eE])`)
+	set = NewSet(Word{Text: "credentials.cozystack.io", Rare: 9}, Word{Text: `.account"`}, Word{Text: "secrets.lux.network", Rare: 6},
+		Word{Text: `"secrets"`}, Word{Text: "tom", AnyCase: true})
+	reference = regexp.MustCompile(`credentials\.cozystack\.io|\.account"|secrets\.lux\.network|"secrets"|\\u00([67]|2[eE])|(?i:tom|\\u00([345]|2d))`)
 )
 
 // compare checks that both implementations find the same line as a regular expression.
@@ -31,7 +32,7 @@ func compare(t *testing.T, b []byte) {
 }
 
 func TestAWordIsFoundAtEveryOffset(t *testing.T) {
-	for _, word := range []string{"credentials.cozystack.io", `.account"`, "secrets.lux.network", `\u0061`, `\u002E`} {
+	for _, word := range []string{"credentials.cozystack.io", `.account"`, "secrets.lux.network", `\u0061`, `\u002E`, "ToM", `\u0054`} {
 		for _, from := range []int{0, 63 * stride} {
 			for size := from + len(word); size < from+3*stride; size++ {
 				for at := from; at <= size-len(word); at++ {
@@ -50,7 +51,7 @@ func TestAWordIsFoundAtEveryOffset(t *testing.T) {
 
 func TestTheFirstMatchIsFoundAmongNearMisses(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	parts := []string{"credentials", ".cozystack.io", "ls.cozystack.io", ".account", `"`, "secrets", ".lux.network", `\u00`, "61", "26", "2e", "\n", "é", "\x00", ".ACCOUNT"}
+	parts := []string{"credentials", ".cozystack.io", "ls.cozystack.io", ".account", `"`, "secrets", ".lux.network", `\u00`, "61", "26", "2e", "\n", "é", "\x00", ".ACCOUNT", "To", "M", "4f"}
 	for range 20_000 {
 		var b []byte
 		for range random.IntN(60) {
@@ -62,6 +63,5 @@ func TestTheFirstMatchIsFoundAmongNearMisses(t *testing.T) {
 
 func FuzzIndex(f *testing.F) {
 	f.Add([]byte("a line without any of the words in it\n" + `{"name":"a.account"}`))
-	invalidEscape := regexp.MustCompile(`\\u00[67]([^\x00-\x7f]|$)`) // may or may not match
-	f.Fuzz(func(t *testing.T, b []byte) { compare(t, invalidEscape.ReplaceAll(b, []byte("x"))) })
+	f.Fuzz(compare)
 }

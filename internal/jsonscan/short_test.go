@@ -6,7 +6,7 @@ import (
 )
 
 func TestShortWordsAreFoundAtEveryOffset(t *testing.T) {
-	words := []Word{{"secrets", 1}, {`"list"`, 0}, {"credentials", 5}}
+	words := []Word{{Text: "secrets", Rare: 1}, {Text: `"list"`}, {Text: "credentials", Rare: 5}}
 	s := NewSet(words...)
 	for _, w := range words {
 		for _, from := range []int{0, 63 * stride} {

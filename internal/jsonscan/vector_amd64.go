@@ -27,7 +27,7 @@ func (t *vectorTables) add(words []Word) {
 	}
 }
 
-// nextCandidate returns the first offset at which ASCII bytes fit the tables, or else the first offset that is too
+// nextCandidate returns the first offset at which the bytes fit the tables, or else the first offset that is too
 // close to the end of b to be tested.
 //
 //go:noescape

@@ -1,8 +1,10 @@
 #include "textflag.h"
 
-// NARROW keeps in Y6 the words whose byte i fits. VPSHUFB looks up each byte's low four bits in the table.
+// NARROW keeps in Y6 the words whose byte i fits. VPSHUFB looks up each byte's low four bits in the table, but
+// yields zero for a byte that is not ASCII. Such a byte can follow a word that is shorter than the window.
 #define NARROW(i, table) \
-	VPSHUFB i(SI)(AX*1), table, Y7; \
+	VPAND   i(SI)(AX*1), Y9, Y7; \
+	VPSHUFB Y7, table, Y7; \
 	VPAND   Y7, Y6, Y6
 
 // func nextCandidate(tables *vectorTables, b []byte) int
@@ -19,6 +21,9 @@ TEXT ·nextCandidate(SB), NOSPLIT, $0-40
 	VBROADCASTI128 64(DI), Y4
 	VBROADCASTI128 80(DI), Y5
 	VPXOR          Y8, Y8, Y8
+	MOVL           $0x0f, DX
+	VMOVD          DX, X9
+	VPBROADCASTB   X9, Y9
 	JMP            check
 
 loop:

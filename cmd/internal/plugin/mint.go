@@ -38,6 +38,8 @@ type minting struct {
 	toFile string // empty: standard output
 	vault  vault  // instead of both
 	yes    bool
+
+	unlessSwitched bool
 }
 
 func newMint(c *connection) *cobra.Command {
@@ -77,6 +79,11 @@ Only the password goes to standard output; messages go to standard error.`,
 			if err != nil {
 				return err
 			}
+			if m.unlessSwitched {
+				if err := client.refuseSwitched(cmd.Context(), a); err != nil {
+					return err
+				}
+			}
 			if m.vault.wanted() {
 				return m.vault.fill(cmd.Context(), &m, client, c.terminal, a, preconditions)
 			}
@@ -90,6 +97,7 @@ Only the password goes to standard output; messages go to standard error.`,
 	flags.StringVar(&m.origin, "if-origin", "", "Proceed only if the current password has this origin: "+strings.Join(origins, ", ")+".")
 	flags.StringVar(&m.toFile, "to-file", "", "Write to a new file with mode 0600 instead of standard output.")
 	flags.BoolVarP(&m.yes, "yes", "y", false, "Replace a password that may be in use without asking.")
+	flags.BoolVar(&m.unlessSwitched, "unless-switched", false, "Exit with code 5 if a switch rotates this login. Lists the namespace's Secrets.")
 	_ = cmd.RegisterFlagCompletionFunc("if-origin", cobra.FixedCompletions(origins, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }

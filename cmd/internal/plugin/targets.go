@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/metadata"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/annotation"
 )
@@ -55,4 +57,35 @@ func (c *client) warnOfTargets(ctx context.Context, t terminal, a call) {
 				printable.Name(a.credential), printable.Name(secret), a.subresource)
 		}
 	}
+}
+
+// refuseSwitched fails if a target Secret names the credential, or if that cannot be ruled out.
+func (c *client) refuseSwitched(ctx context.Context, a call) error {
+	objects, err := metadata.NewForConfig(c.config)
+	if err != nil {
+		return err
+	}
+	secrets, err := objects.Resource(corev1.SchemeGroupVersion.WithResource("secrets")).Namespace(c.namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return &failure{
+			err: fmt.Errorf("--unless-switched: listing Secrets: %w", err), code: c.call("").failed(err).code,
+			hint: "Nothing was changed. If no switch rotates this login, omit the flag.",
+		}
+	}
+	for _, secret := range secrets.Items {
+		logins := annotation.SwitchedCredentials(secret.Annotations[annotation.Switch])
+		if !slices.Contains(logins, a.credential) {
+			continue
+		}
+		other := "OTHER_LOGIN"
+		if i := slices.IndexFunc(logins, func(name string) bool { return name != a.credential }); i >= 0 {
+			other = logins[i]
+		}
+		command := cli.Suggest(nil, "kubectl", "credentials", "switch", a.credential, other, "--to-secret", secret.Name, "-n", c.namespace, "--leaked", a.credential)
+		return &failure{
+			err: fmt.Errorf("a switch rotates %s in secret/%s", printable.Name(a.credential), printable.Name(secret.Name)), code: exitConflict,
+			hint: "Nothing was changed. To replace the password without an outage, run: " + command + c.clusterFlags,
+		}
+	}
+	return nil
 }

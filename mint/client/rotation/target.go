@@ -17,11 +17,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
 const (
-	stateAnnotation = "mintlog.github.io/switch" // holds a planner.Record
+	stateAnnotation = annotation.Switch // holds a planner.Record
 	stateVersion    = 1
 	// Flux removes fields whose manager's name starts with "kubectl".
 	fieldManager = "mintlog-switch"

@@ -167,4 +167,11 @@ func TestTargetWarning(t *testing.T) {
 		assert.Contains(t, admin(command, a.name+".green"), "from secret/"+a.name+"-db, and a "+command+" locks them out")
 		assert.NotContains(t, admin(command, a.name+".blue"), "Warning")
 	}
+	t.Run("unless switched", func(t *testing.T) {
+		arguments := []string{"mint", a.name + ".green", "-n", namespace, "--yes", "--unless-switched"}
+		output, err := cluster.Command(a.ctx, sandbox.ClusterAdmin, "kubectl-credentials", arguments...).CombinedOutput()
+		assert.EqualError(t, err, "exit status 5")
+		assert.Contains(t, string(output), "switch "+a.name+".green "+a.name+".blue --to-secret "+a.name+"-db")
+		assert.Contains(t, admin("mint", newApplication(t).name+".blue", "--unless-switched"), "would be generated")
+	})
 }

@@ -96,16 +96,28 @@ func TestSkippedLines(t *testing.T) {
 		"Maria.Lopez@x.org":      "user/Maria.Lopez@x.org",
 		"maria.lopez":            "user/maria.lopez ",
 		`maria.lopez\u0040x.org`: "clusterrolebindings",
+		"oidc:MARIA.LOPEZ@y.org": "user/oidc:MARIA.LOPEZ@y.org",
+		`\u004Daria.lopez`:       "user/Maria.lopez ",
 	} {
 		t.Run(logged, func(t *testing.T) {
 			var s script
-			s.send(sender{user: name}, "get", smtp, 200, "")
-			s.send(ops, "update", smtp, 200, "")
+			s.send(sender{user: name}, "get", smtp, 200, "") // a ROTATE row
 			s.send(sender{user: "MARK"}, "create", binding, 201, "")
 			out, err := offline(t, strings.Replace(s.log(t), "MARK", logged, 1), name)
 			require.NoError(t, err)
 			assert.Contains(t, out, want)
 		})
+	}
+}
+
+func TestShortAndForeignNames(t *testing.T) {
+	for _, name := range []string{"al", "İvan", "ömer@x.org", "李"} {
+		var s script
+		s.send(sender{user: name}, "get", smtp, 200, "")
+		s.send(sender{user: name}, "create", ref("configmaps", "shop", "x"), 201, "")
+		out, err := offline(t, s.log(t), name)
+		require.NoError(t, err)
+		assert.Contains(t, out, "configmaps/x", name)
 	}
 }
 
@@ -333,7 +345,7 @@ func TestSwitchedLogins(t *testing.T) {
 		byPlugin("update", target)
 		byPlugin("create", credentialRef("shop", "queue.app", "mint"))
 		expect(t, "jane", `\AROTATE\nshop +secret/orders-db .*switched from an unknown login`)
-		expect(t, "ops", `switch OTHER_LOGIN db.green .*\n.* mint queue.app -n shop\n(?s:.*)a mint locks its clients out`)
+		expect(t, "ops", `switch OTHER_LOGIN db.green .*\n.* mint queue.app -n shop --unless-switched\n`)
 	})
 	t.Run("the next command mints a login that was read before", func(t *testing.T) {
 		s = nil
@@ -369,7 +381,7 @@ func TestContext(t *testing.T) {
 	records, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"2026-03-01T00:00:00.000Z", "2026-03-01T01:00:00.000Z", "192.0.2.0; 192.0.2.1", "k9s/1", jane.token, "", "env; sh -c 'cat /key'",
+		"2026-03-01T00:00:00.000Z", "2026-03-01T01:00:00.000Z", "192.0.2.0; 192.0.2.1", "k9s/1", jane.token, "", "env; sh -c 'cat /key'", "",
 	}, records[1][14:])
 	for _, format := range []string{"wide", "json"} {
 		out, _ = offline(t, s.log(t), "jane", "-o="+format)

@@ -119,17 +119,17 @@ func (s *Search) finishReport() error {
 	if len(s.ownUsers) > 0 {
 		s.Own = attribution.Components(s.ownUsers)
 	}
-	if err := s.findRows(); err != nil {
-		return err
-	}
-	if s.toRotate() == 0 && s.readSkippedLines != nil { // they can have the name in another spelling or encoding
-		if err := errors.Join(s.readSkippedLines(), s.findRows()); err != nil {
+	if !s.identity.found && s.readSkippedLines != nil { // they have the names that it may be a typo of
+		if err := s.readSkippedLines(); err != nil {
 			return err
 		}
 	}
-	rows := s.Report.Rows
+	rows, replaced, err := s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
+	if err != nil {
+		return err
+	}
 	for i := range rows {
-		rows[i].Command = s.rotation(&rows[i])
+		rows[i].Command, rows[i].SafeCommand = s.rotation(&rows[i])
 	}
 	switch {
 	case !s.identity.found && s.Token != "":
@@ -139,24 +139,13 @@ func (s *Search) finishReport() error {
 	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}
-	if slices.ContainsFunc(rows, mayBeSwitched) {
-		s.Notes = append(s.Notes, "If a login is rotated by switch, which the log may not show, a mint locks its clients out. Use switch --leaked instead.")
-	}
 	if account, ok := strings.CutPrefix(s.subject.serviceAccount, serviceAccountPrefix); ok {
 		s.Notes = append(s.Notes, "Other namespaces were not searched. To search them, omit --namespace and name it "+strings.Replace(account, ":", "/", 1)+".")
 	}
-	s.Report.Rows, s.Complete = append([]Row{}, rows...), s.Coverage.Complete()
+	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()
 	s.Coverage.Missing = append([]coverage.Span{}, s.Coverage.Missing...) // an array in JSON, even if it is empty
 	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete, s.enforce())
 }
-
-func (s *Search) findRows() (err error) {
-	s.Report.Rows, s.Replaced, err = s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
-	return err
-}
-
-// mayBeSwitched reports whether a row's command is a mint.
-func mayBeSwitched(r Row) bool { return r.Command != "" && r.target == nil && r.State != NotApplied }
 
 // enforce applies --exit-code and --strict.
 func (s *Search) enforce() error {
@@ -173,12 +162,13 @@ func (s *Search) enforce() error {
 		cli.Unless(s.Complete, flag+"the search is incomplete"))
 }
 
-// rotation returns the command that ends a password's exposure.
-func (s *Search) rotation(r *Row) string {
+// rotation returns the command that ends a password's exposure. A switch can be older than the log, so the safe form of a
+// mint asks the cluster first.
+func (s *Search) rotation(r *Row) (command, safe string) {
 	var words []string
 	switch {
 	case r.Kind != Password, r.State == Deleted, r.Namespace == "":
-		return ""
+		return "", ""
 	case r.State == NotApplied:
 		words = []string{"wait", r.Name, "-n", r.Namespace}
 	case r.target != nil: // a mint would lock out the clients of the Secret
@@ -193,9 +183,14 @@ func (s *Search) rotation(r *Row) string {
 		words = []string{"mint", r.Name, "-n", r.Namespace}
 	}
 	if strings.HasPrefix(r.Name, "-") || strings.HasPrefix(words[1], "-") { // a client chooses the name in its request
-		return ""
+		return "", ""
 	}
-	return cli.Suggest(s.command.Flags(), append([]string{"kubectl", "credentials"}, words...)...)
+	words = append([]string{"kubectl", "credentials"}, words...)
+	command = cli.Suggest(s.command.Flags(), words...)
+	if words[2] == "mint" {
+		words = append(words, "--unless-switched")
+	}
+	return command, cli.Suggest(s.command.Flags(), words...)
 }
 
 func (s *Search) write(out io.Writer) error {

@@ -97,7 +97,7 @@ billing +pod/<generated> +created 2026-03-01 04:00 +reaches the pod's Secrets
 shop +orders.broken +written +holder unknown
 shop +secret/smtp +read 2026-03-01 01:00 +written 2026-03-01 02:00 by "=cmd\\x1b\[2J"
 To rotate the passwords:
-  kubectl credentials mint orders.blue -n shop --if-id b1
+  kubectl credentials mint orders.blue -n shop --if-id b1 --unless-switched
   kubectl credentials wait orders.green -n shop
 Replaced since: 1 password that jane minted.
 Covered 2026-03-01 01:00 to 2026-03-01 06:00`, out)

@@ -52,28 +52,23 @@ func iamNames(e *event.Event) []string {
 	return slices.Concat(e.User.Extra["arn"], e.User.Extra["canonicalArn"])
 }
 
-var unescaped = regexp.MustCompile(`[\w.@-]+`)
+var unescaped = regexp.MustCompile(`[\w.-]+`)
 
-// Word returns a text that each of the subject's events contains, however it is encoded. It may be empty.
+// Word returns a text that the events of the subject and of its other spellings contain, in some letter case. It may be empty.
 func (s Subject) Word() (word string) {
-	const searchable = 6 // characters
-	// The end of a name is its rarest part.
-	for _, part := range unescaped.FindAllString(cmp.Or(s.serviceAccount, s.User+s.Token), -1) {
-		if len(part) >= min(len(word), searchable) {
+	for _, part := range unescaped.FindAllString(cmp.Or(s.Token, bareName(s.User)), -1) {
+		if len(part) > len(word) {
 			word = part
 		}
-	}
-	if len(word) > searchable {
-		return word[1:] // which also finds it with a capital
 	}
 	return word
 }
 
-// bareName strips a name of its letter case, issuer, ARN path, namespace and mail domain.
+// bareName strips a name of its issuer, ARN path, namespace and mail domain.
 func bareName(name string) string {
 	name = name[strings.LastIndexAny(name, `:/#|\`)+1:]
 	name, _, _ = strings.Cut(name, "@")
-	return strings.ToLower(strings.TrimSpace(name))
+	return strings.TrimSpace(name)
 }
 
 // An identity is what the sources show about the subject's name.
@@ -99,7 +94,7 @@ func (id *identity) compare(subject Subject, names ...string) {
 		}
 		name = strings.Clone(name)
 		id.compared[name] = true
-		switch asked, other := bareName(subject.User), bareName(name); {
+		switch asked, other := strings.ToLower(bareName(subject.User)), strings.ToLower(bareName(name)); {
 		case other == "":
 		case asked == other:
 			id.spellings[name] = true

@@ -176,7 +176,8 @@ func (w *world) checkLogins(t *testing.T, seed uint64, found result) {
 			if a.stored.known && !a.stored.viaLists && row.State != Concurrent {
 				require.Equal(t, Rotate, row.Action, "seed %d: %+v", seed, row)
 			}
-			require.NotContains(t, (&Search{command: &cobra.Command{}}).rotation(&row), "credentials mint", "seed %d", seed)
+			command, _ := (&Search{command: &cobra.Command{}}).rotation(&row)
+			require.NotContains(t, command, "credentials mint", "seed %d", seed)
 		}
 	}
 }

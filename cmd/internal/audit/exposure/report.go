@@ -57,7 +57,7 @@ func (r *Report) writeCSV(out io.Writer) error {
 	}
 	records := [][]string{{
 		"ACTION", "KIND", "NAMESPACE", "NAME", "ACCESS", "TIME", "STATE", "CHANGED_AT", "CHANGED_BY", "ID", "DETAIL",
-		"REASON", "RELEASE", "SECRETS", "FIRST_TIME", "LAST_TIME", "ADDRESSES", "USER_AGENTS", "TOKENS", "ISSUED_TOKENS", "EXEC_COMMANDS",
+		"REASON", "RELEASE", "SECRETS", "FIRST_TIME", "LAST_TIME", "ADDRESSES", "USER_AGENTS", "TOKENS", "ISSUED_TOKENS", "EXEC_COMMANDS", "SAFE_COMMAND",
 	}}
 	list := func(values []string) string { return strings.Join(values, "; ") }
 	for _, row := range r.Rows {
@@ -65,6 +65,7 @@ func (r *Report) writeCSV(out io.Writer) error {
 			string(row.Action), string(row.Kind), row.Namespace, row.Name, row.Access, stamp(row.Time), string(row.State),
 			stamp(row.ChangedAt), row.ChangedBy, row.ID, row.Command, row.Reason, row.Release, list(row.Secrets),
 			stamp(row.FirstTime), stamp(row.LastTime), list(row.Addresses), list(row.UserAgents), list(row.Tokens), list(row.IssuedTokens), list(row.ExecCommands),
+			row.SafeCommand,
 		})
 	}
 	for _, span := range r.Coverage.Missing {

@@ -67,6 +67,8 @@ type Row struct {
 	Release   string    `json:"release,omitempty"` // the Helm release that the Secret stores, or allReleases
 	Secrets   []string  `json:"secrets,omitempty"` // NAMESPACE/NAME of those that existed during a list
 	Context
+	// SafeCommand is Command, except that a mint refuses a login that a switch rotates.
+	SafeCommand string `json:"safeCommand,omitempty"`
 
 	target *target // the Secret whose switch replaces this password
 }

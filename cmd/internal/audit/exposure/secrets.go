@@ -111,7 +111,6 @@ func (all *histories) spill() {
 // loadHistories keeps the histories that a row can need. It comes after the last request.
 func (c *Collector) loadHistories(passwords map[object]*password) error {
 	c.everyone.spill()
-	clear(c.histories)
 	listed := 0
 	return c.everyone.spooled.each(func(h history) {
 		key := h.key()

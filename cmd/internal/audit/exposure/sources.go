@@ -61,7 +61,7 @@ func canReadAgain(paths []string) bool {
 	inputs, _ := logfile.Expand(paths) // the search reports the error
 	return !slices.ContainsFunc(inputs, func(input logfile.Input) bool {
 		info, err := os.Stat(input.Path)
-		return input.Path == logfile.Stdin || err == nil && !info.Mode().IsRegular()
+		return input.Path == logfile.Stdin || err == nil && !info.Mode().IsRegular() && !info.IsDir()
 	})
 }
 
@@ -82,11 +82,10 @@ func (s *Search) readLogs(ctx context.Context) error {
 		return err
 	}
 	if s.User != "" && s.tokens.deferred == nil {
-		search := func(text string) error {
-			_, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now, Sender: text}, s.Collector)
+		s.readSkippedLines = func() error {
+			_, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now}, s.Collector)
 			return err
 		}
-		s.readSkippedLines = func() error { return errors.Join(search(""), s.followTokens(search)) }
 	}
 	if clusters := files.Logs.Clusters; len(clusters) > 1 { // a write in one would seem to replace a value in another
 		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(clusters, ", "))

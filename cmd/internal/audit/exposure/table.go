@@ -177,8 +177,8 @@ func (t table) write(out io.Writer, r *Report) error {
 func (r *Report) commands() string {
 	var commands []string
 	for _, row := range r.Rows {
-		if row.Action == Rotate && row.Command != "" && !slices.Contains(commands, row.Command) {
-			commands = append(commands, row.Command)
+		if row.Action == Rotate && row.SafeCommand != "" && !slices.Contains(commands, row.SafeCommand) {
+			commands = append(commands, row.SafeCommand)
 		}
 	}
 	if len(commands) == 0 {

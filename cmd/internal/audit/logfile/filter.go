@@ -17,6 +17,8 @@ type Selection struct {
 	// Words spare decoding: an event is selected only if its text has one of them. They are ignored if one is shorter
 	// than six characters, or has one that JSON can escape.
 	Words []string
+	// Name is one more such word, of any length and in any letter case.
+	Name string
 	// Also is a second such list. Events without any of these words may still be passed on.
 	Also []string
 	// AlsoAfterVerb is true if a word of Also can come after the URI and verb, where a torn event may have lost it.
@@ -45,7 +47,7 @@ func newFilter(s *Selection) *filter {
 	for _, word := range s.Also {
 		bareAlso = append(bareAlso, bytes.Trim([]byte(word), `"\`))
 	}
-	return &filter{newSet(s.Words), newSet(s.Also), s.Match, s.Words, bareAlso, s.AlsoAfterVerb}
+	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, s.Words, bareAlso, s.AlsoAfterVerb}
 }
 
 // hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
@@ -53,8 +55,11 @@ func (f *filter) hasBareWord(text []byte) bool {
 	return slices.ContainsFunc(f.bareAlso, func(word []byte) bool { return bytes.Contains(text, word) })
 }
 
-func newSet(texts []string) *jsonscan.Set {
+func newSet(texts []string, name string) *jsonscan.Set {
 	var words []jsonscan.Word
+	if name != "" {
+		words = append(words, jsonscan.Word{Text: name, Rare: max(len(name)-jsonscan.Shortest, 0), AnyCase: true})
+	}
 	for _, text := range texts {
 		if len(text) < jsonscan.Shortest || !searchable.MatchString(text) {
 			return nil

@@ -47,8 +47,10 @@ func (s *Source) Requests(ctx context.Context, q audit.RequestQuery, c audit.Col
 func selectionOf(q audit.RequestQuery) *Selection {
 	selection := secretsAndCredentials
 	switch {
+	case q.Secret == "" && q.Sender == "":
+		return nil
 	case q.Secret == "":
-		selection.Words, selection.Match = []string{"secrets", event.Resource, q.Sender}, func(*event.Event) bool { return true }
+		selection.Name, selection.Match = q.Sender, func(*event.Event) bool { return true }
 	case q.Sender != "" && audit.IsPattern(q.Secret):
 		selection.Also, selection.AlsoAfterVerb = []string{q.Sender}, true
 	default:

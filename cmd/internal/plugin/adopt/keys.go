@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/internal/annotation"
 )
 
 const (
@@ -77,16 +79,14 @@ func holdsLogin(secret *corev1.Secret) bool {
 	return secret != nil && len(secret.Data[passwordKey]) > 0
 }
 
-var recordedCredential = regexp.MustCompile(`"credential":"([^"]+)"`)
-
 // isForeign reports whether the target Secret exists for another purpose.
 func isForeign(target, source *corev1.Secret, credentials [2]string) bool {
 	if target == nil {
 		return false
 	}
-	if record := target.Annotations["mintlog.github.io/switch"]; record != "" {
-		named := recordedCredential.FindAllStringSubmatch(record, -1)
-		return len(named) == 0 || slices.ContainsFunc(named, func(match []string) bool { return !slices.Contains(credentials[:], match[1]) })
+	if record := target.Annotations[annotation.Switch]; record != "" {
+		named := annotation.SwitchedCredentials(record)
+		return len(named) == 0 || slices.ContainsFunc(named, func(name string) bool { return !slices.Contains(credentials[:], name) })
 	}
 	for key, value := range target.Data {
 		if !slices.Contains(addressKeys, key) || string(value) != string(source.Data[key]) {
