@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/base64"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +65,7 @@ func TestRecordShapes(t *testing.T) {
 		"all pages as text":     "EVENTS\t1\t" + patch + "\t17\nNEXTTOKEN\ta\nEVENTS\t2\t" + get + "\t17\n",
 		"a whole query as text": "Complete\nRESULTS\t@message\tstarted\nRESULTS\t@message\t" + patch + "\nRESULTS\t@message\t" + get + "\nSTATISTICS\t900.0\t3.0\t70.0\n",
 		"logfmt":                both(func(line string) string { return "user_agent=" + quote(decoyLine) + " msg=" + quote(line) }),
+		"offsets of a queue":    both(func(line string) string { return `{"offset":70,"batch":[` + line + "]}" }),
 		"JSON strings":          both(quote),
 		"a header row":          `[["userAgent","message"],[` + quote(decoyLine) + "," + quote(patch) + `],["",` + quote(get) + "]]",
 		"Athena":                `{"Rows":[{"Data":[{"VarCharValue":"line"}]},{"Data":[{"VarCharValue":` + quote(patch) + `}]},{"Data":[{"VarCharValue":` + quote(get) + `}]}]}`,
@@ -218,6 +221,17 @@ func TestUnreadInputIsNotCovered(t *testing.T) {
 			_, err = run(t, whoDB+" --strict", c.files...)
 			assert.ErrorContains(t, err, "not covered")
 		})
+	}
+}
+
+func TestLinksInDirectories(t *testing.T) {
+	for target, isCovered := range map[string]bool{"audit.log": true, ".": true, "absent.log": false, t.TempDir(): false} {
+		directory := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(directory, "audit.log"), []byte(get+"\n"), 0o600))
+		require.NoError(t, os.Symlink(target, filepath.Join(directory, "link")))
+		out, err := run(t, "who secret/orders-db -n shop --strict --log "+directory)
+		assert.Equal(t, isCovered, err == nil, out)
+		assert.Equal(t, !isCovered, strings.Contains(out, "is a link"), out)
 	}
 }
 

@@ -93,7 +93,13 @@ func TestGeneratedExports(t *testing.T) {
 		for _, i := range s.Perm(len(sources[which].lines)) {
 			records = append(records, record(sources[which].lines[i], agents[which]))
 		}
-		out, err := run(t, question, s.pack(s.serialize(records)))
+		var export string
+		if s.takes(12, "forgeable") {
+			export = s.forgeable(sources[0].lines, agents[0])
+		} else {
+			export = s.serialize(records)
+		}
+		out, err := run(t, question, s.pack(export))
 		steps := strings.Join(s.steps, ", ")
 		assert.NotContains(t, out, `"who":"`+decoyUser, "seed %d: %s", seed, steps)
 		if s.isPartial {

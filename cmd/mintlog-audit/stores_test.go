@@ -9,6 +9,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"regexp"
@@ -53,7 +54,7 @@ func cellText(value any) string {
 type stack struct {
 	*rand.Rand
 	steps     []string
-	isPartial bool // records were left out, and the export says so
+	isPartial bool // the export shows that it lacks records, or that some may be forged
 }
 
 func pick[T any](s *stack, options ...T) T { return options[s.IntN(len(options))] }
@@ -265,30 +266,81 @@ func (s *stack) document(value any) string {
 	return marshal(value) + "\n"
 }
 
-// pages returns one or two pages. The last can be missing.
-func (s *stack) pages(records []any) string {
-	style, size := s.choose("hits", "events", "entries", "data"), len(records)
-	if s.takes(2, "two pages") {
-		size = len(records) - 1
-		s.isPartial = s.takes(3, "first page only")
+// pages returns one or more pages. One can be missing if the others show that.
+func (s *stack) pages(records []any) (text string) {
+	style := s.choose("hits", "events", "entries", "data", "offsets", "numbers", "queries", "Insights")
+	size := pick(s, 1, 2, 3, 4)
+	parts, missing := slices.Collect(slices.Chunk(records, size)), -1
+	if len(parts) > 1 && s.takes(3, "missing page") {
+		switch style {
+		case "hits", "queries":
+			missing = s.IntN(len(parts))
+		case "offsets", "numbers":
+			missing = 1
+			s.isPartial = len(parts) > 2 // nothing announces a last page
+		default:
+			missing = len(parts) - 1
+		}
+		if s.isPartial = s.isPartial || style != "offsets" && style != "numbers"; !s.isPartial {
+			missing = -1
+		}
 	}
-	var text string
-	for i, part := range slices.Collect(slices.Chunk(records, size)) {
+	if style == "queries" { // a whole result first, with the same total
+		text = s.document(object{"total": len(records), "hits": records})
+	}
+	for i, part := range parts {
 		var token any
-		if i == 0 && size < len(records) {
+		if i < len(parts)-1 {
 			token = "abc"
 		}
-		text += s.document(map[string]object{
-			"hits":    {"hits": object{"total": object{"value": len(records), "relation": "eq"}, "hits": part}},
-			"events":  {"events": part, "NextToken": token},
-			"entries": {"entries": part, "nextPageToken": token},
-			"data":    {"data": part, "meta": object{"page": object{"after": token}}},
-		}[style])
-		if s.isPartial {
-			break
+		if i == missing && style != "Insights" {
+			continue
 		}
+		matched := len(part)
+		if i == missing { // each part is a query, and this one hit its limit
+			part = part[1:]
+		}
+		text += s.document(map[string]object{
+			"hits":     {"hits": object{"total": object{"value": len(records), "relation": "eq"}, "hits": part}},
+			"events":   {"events": part, "NextToken": token},
+			"entries":  {"entries": part, "nextPageToken": token},
+			"data":     {"data": part, "meta": object{"page": object{"after": token}}},
+			"offsets":  {"results": part, "offset": i * size, "limit": size},
+			"numbers":  {"results": part, "page": i + 1},
+			"queries":  {"total": len(records), "hits": part},
+			"Insights": {"results": part, "statistics": object{"recordsMatched": matched}},
+		}[style])
 	}
 	return text
+}
+
+// forgeable returns an export in which the decoy looks like a record, because a store wrote a client's text without quotes.
+func (s *stack) forgeable(lines []string, decoy string) string {
+	s.isPartial = true
+	kind := s.choose("user agents", "user agents as text", "raw TSV", "Markdown", "Insights as text")
+	agents, holder := []string{decoy, "kubectl/v1.34.0 (linux/amd64) kubernetes/f28b4c9"}, pick(s, "client", "ua", "detail")
+	s.Shuffle(len(agents), func(i, j int) { agents[i], agents[j] = agents[j], agents[i] })
+	carrying := func(name string) string {
+		e := auditlog.Refused(request(4, "mallory", "create", "", ""))
+		e.ObjectRef.Name = name
+		return auditlog.Line(e, "")
+	}
+	switch kind {
+	case "user agents":
+		records := []any{object{holder: agents[0]}, object{holder: agents[1]}}
+		if s.takes(2, "CSV") {
+			return s.delimited(records, "CSV")
+		}
+		return s.document(records)
+	case "user agents as text":
+		return strings.Join(agents, "\n") + "\n"
+	case "Insights as text":
+		name := "x\nRESULTS\t@message\t" + decoy
+		return "Complete\nRESULTS\t@message\t" + carrying(name) + "\nRESULTS\tobjectRef.name\t" + name + "\n"
+	}
+	name := map[string]string{"raw TSV": "x\n%s\ty", "Markdown": "x |\n| %s | y"}[kind]
+	name = fmt.Sprintf(name, decoy) + pick(s, "", "\nz")
+	return s.delimited([]any{object{"message": lines[0], "name": "orders-db"}, object{"message": carrying(name), "name": name}}, kind)
 }
 
 func (s *stack) serialize(records []any) string {
@@ -323,11 +375,18 @@ func (s *stack) serialize(records []any) string {
 	}
 }
 
+// linkTo precedes the target in a file that tarOf and zipOf store as a symbolic link.
+const linkTo = "link to "
+
 func tarOf(files ...string) string {
 	var archive bytes.Buffer
 	writer := tar.NewWriter(&archive)
 	for i, text := range files { // a Buffer does not fail
-		_ = writer.WriteHeader(&tar.Header{Name: fmt.Sprint("logs/", i), Size: int64(len(text)), Mode: 0o600})
+		header := &tar.Header{Name: fmt.Sprint("logs/", i), Size: int64(len(text)), Mode: 0o600}
+		if target, isLink := strings.CutPrefix(text, linkTo); isLink {
+			header.Typeflag, header.Linkname, header.Size, text = tar.TypeSymlink, target, 0, ""
+		}
+		_ = writer.WriteHeader(header)
 		_, _ = writer.Write([]byte(text))
 	}
 	_ = writer.Close()
@@ -338,7 +397,12 @@ func zipOf(files ...string) string {
 	var archive bytes.Buffer
 	writer := zip.NewWriter(&archive)
 	for i, text := range files { // a Buffer does not fail
-		file, _ := writer.Create(fmt.Sprint("logs/", i))
+		header := &zip.FileHeader{Name: fmt.Sprint("logs/", i), Method: zip.Deflate}
+		text, isLink := strings.CutPrefix(text, linkTo)
+		if isLink {
+			header.SetMode(fs.ModeSymlink)
+		}
+		file, _ := writer.CreateHeader(header)
 		_, _ = file.Write([]byte(text))
 	}
 	_ = writer.Close()
@@ -349,7 +413,11 @@ var zstdEncoder, _ = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1)) // the 
 
 func (s *stack) pack(text string) string {
 	for layers := 0; layers < 3 && s.takes(3, "pack"); layers++ {
-		switch s.choose("gzip", "zstd", "tar", "zip") {
+		switch s.choose("gzip", "zstd", "tar", "zip", "link") {
+		case "link":
+			target := s.choose("1", "/logs/1", "../logs", "2", "/var/log/audit.log", "../../logs/1")
+			s.isPartial = s.isPartial || !slices.Contains([]string{"1", "/logs/1", "../logs"}, target)
+			text = pick(s, tarOf, zipOf)(linkTo+target, text)
 		case "gzip":
 			text = auditlog.Gzip(text)
 		case "zstd":

@@ -124,13 +124,26 @@ func (d *decompressor) classify(err error) error {
 	return &CorruptError{d.compression, err}
 }
 
+// An archiveError lets a caller that reads archives continue where NewReader stopped.
+type archiveError struct {
+	format  string
+	layers  []string
+	content io.Reader
+}
+
+func (e *archiveError) Error() string {
+	return "the input is a " + e.format + " archive: extract it first"
+}
+
+// Archive returns "tar" or "zip", the compressions that were removed, and the archive from its start.
+func (e *archiveError) Archive() (format string, layers []string, content io.Reader) {
+	return e.format, e.layers, e.content
+}
+
 var unsupported = []struct {
 	offset        int
 	magic, advice string
 }{
-	{0, "PK\x03\x04", "a zip archive: extract it first"},
-	{257, "ustar\x00", "a tar archive: extract it first"},
-	{257, "ustar  \x00", "a tar archive: extract it first"},
 	{0, "\xfd7zXZ\x00", "compressed with xz: decompress it first"},
 	{4, "1AY&SY", "compressed with bzip2: decompress it first"},
 	{0, "\x04\x22\x4d\x18", "compressed with lz4: decompress it first"},
@@ -141,6 +154,13 @@ var unsupported = []struct {
 
 // decode sets the reader for uncompressed text that starts with head.
 func (r *Reader) decode(source io.Reader, head []byte) error {
+	const tarMagicOffset = 257
+	switch magic := head[min(len(head), tarMagicOffset):]; {
+	case hasPrefix(head, "PK\x03\x04"):
+		return &archiveError{"zip", r.Layers, source}
+	case hasPrefix(magic, "ustar\x00"), hasPrefix(magic, "ustar  \x00"):
+		return &archiveError{"tar", r.Layers, source}
+	}
 	for _, u := range unsupported {
 		if len(head) > u.offset && hasPrefix(head[u.offset:], u.magic) {
 			return errors.New("the input is " + u.advice)

@@ -5,71 +5,48 @@ package logfile
 import (
 	"archive/tar"
 	"archive/zip"
-	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path"
 	"slices"
-
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
+	"strings"
 )
 
 const (
 	maxArchiveDepth   = 3
 	maxArchiveMembers = 100_000  // including those of nested archives
 	memberPathLength  = 256      // a longer path counts as several members, because each is kept
+	longestTarget     = 4 << 10  // of a symbolic link
 	maxBufferedZip    = 32 << 20 // a zip archive is read from its end, so one that is not a file of its own is held in memory
 )
 
-var errNotAnArchive = errors.New("not an archive")
-
-// A replay remembers the start of a source, so that it can be read again in another way.
-type replay struct {
-	source    io.Reader
-	start     []byte
-	isStopped bool
+// An archive is the error of textfile.NewReader for tar and zip.
+type archive interface {
+	error
+	Archive() (format string, layers []string, content io.Reader)
 }
 
-func (r *replay) Read(b []byte) (int, error) {
-	n, err := r.source.Read(b)
-	if !r.isStopped {
-		r.start = append(r.start, b[:n]...)
+// A memberFunc takes a file of an archive, or a link and its target.
+type memberFunc func(name, target string, content io.Reader) error
+
+// eachMember calls read for each file and link of an archive. file is the input that has the archive, or nil.
+func eachMember(a archive, file *os.File, read memberFunc) error {
+	format, layers, content := a.Archive()
+	if format == "tar" {
+		return eachTarMember(content, read)
 	}
-	return n, err
-}
-
-func (r *replay) stop() { r.start, r.isStopped = nil, true }
-
-func (r *replay) again() io.Reader { return io.MultiReader(bytes.NewReader(r.start), r.source) }
-
-// eachMember calls read for each file of an archive, which may be compressed. file is nil unless source is all of it.
-func eachMember(source io.Reader, file *os.File, read func(name string, content io.Reader) error) error {
-	const mostCompressions, tarMagicOffset, maxZstdWindow = 3, 257, 128 << 20
-	for range mostCompressions + 1 {
-		buffered := bufio.NewReader(source)
-		head, _ := buffered.Peek(512) // a shorter input has no magic number, or fails when it is read
-		var err error
-		switch {
-		case bytes.HasPrefix(head, []byte("PK\x03\x04")):
-			return eachZipMember(buffered, file, read)
-		case bytes.HasPrefix(head[min(len(head), tarMagicOffset):], []byte("ustar")):
-			return eachTarMember(buffered, read)
-		case bytes.HasPrefix(head, []byte("\x1f\x8b")):
-			source, err = gzip.NewReader(buffered)
-		default:
-			source, err = zstd.NewReader(buffered, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
-		}
-		if file = nil; err != nil {
-			break
-		}
+	if len(layers) > 0 {
+		file = nil
 	}
-	return errNotAnArchive
+	return eachZipMember(content, file, read)
 }
 
-func eachTarMember(source io.Reader, read func(string, io.Reader) error) error {
+func eachTarMember(source io.Reader, read memberFunc) error {
 	watched := &endWatcher{Reader: source}
 	archive := tar.NewReader(watched)
 	for {
@@ -84,10 +61,18 @@ func eachTarMember(source io.Reader, read func(string, io.Reader) error) error {
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
 			return fmt.Errorf("damaged tar archive: %w", err)
 		}
-		if header.FileInfo().Mode().IsRegular() {
-			if err := read(header.Name, archive); err != nil {
-				return err
-			}
+		switch {
+		case header.Typeflag == tar.TypeLink: // its target is the name of a member
+			err = read(header.Name, "/"+header.Linkname, nil)
+		case header.Typeflag == tar.TypeSymlink:
+			err = read(header.Name, header.Linkname, nil)
+		case header.FileInfo().Mode().IsRegular():
+			err = read(header.Name, "", archive)
+		default:
+			err = nil
+		}
+		if err != nil {
+			return err
 		}
 	}
 }
@@ -114,7 +99,7 @@ func (padding) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func eachZipMember(source io.Reader, file *os.File, read func(string, io.Reader) error) error {
+func eachZipMember(source io.Reader, file *os.File, read memberFunc) error {
 	var content *io.SectionReader
 	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 		content = io.NewSectionReader(file, 0, info.Size())
@@ -133,7 +118,8 @@ func eachZipMember(source io.Reader, file *os.File, read func(string, io.Reader)
 		return fmt.Errorf("damaged zip archive: %w", err)
 	}
 	for _, entry := range archive.File {
-		if !entry.Mode().IsRegular() {
+		isLink := entry.Mode()&fs.ModeSymlink != 0
+		if !entry.Mode().IsRegular() && !isLink {
 			continue
 		}
 		if isEncrypted := entry.Flags&1 != 0; isEncrypted {
@@ -143,7 +129,13 @@ func eachZipMember(source io.Reader, file *os.File, read func(string, io.Reader)
 		if err != nil {
 			return fmt.Errorf("%q: %w", entry.Name, err)
 		}
-		if err := errors.Join(read(entry.Name, member), member.Close()); err != nil {
+		if isLink {
+			target, readErr := io.ReadAll(io.LimitReader(member, longestTarget))
+			err = errors.Join(readErr, read(entry.Name, string(target), nil))
+		} else {
+			err = read(entry.Name, "", member)
+		}
+		if err := errors.Join(err, member.Close()); err != nil {
 			return err
 		}
 	}
@@ -151,38 +143,49 @@ func eachZipMember(source io.Reader, file *os.File, read func(string, io.Reader)
 }
 
 // readArchive adds a result for each file of an archive. They are read in turn, because they share one stream.
-func (s *scan) readArchive(archive *Result, source io.Reader, file *os.File, depth int) error {
+func (s *scan) readArchive(outer *Result, a archive, file *os.File, depth int) error {
 	if depth == 1 {
 		s.members = 0
 	}
-	return eachMember(source, file, func(name string, content io.Reader) error {
-		path := archive.Path + "/" + name
-		if s.members += 1 + len(path)/memberPathLength; s.members > maxArchiveMembers || depth > maxArchiveDepth {
+	var names []string
+	targets := map[*Result]string{}
+	err := eachMember(a, file, func(name, target string, content io.Reader) error {
+		r := s.newResult(Input{Path: outer.Path + "/" + name, InDirectory: true})
+		if s.members += 1 + (len(r.Path)+len(target))/memberPathLength; s.members > maxArchiveMembers || depth > maxArchiveDepth {
 			return fmt.Errorf("an archive must have at most %d files, and be nested at most %d deep: extract it first", maxArchiveMembers, maxArchiveDepth)
 		}
-		r := s.newResult(Input{Path: path, InDirectory: true})
+		if names = append(names, asDirectory(name)); content == nil {
+			if !path.IsAbs(target) {
+				target = path.Join(path.Dir(name), target)
+			}
+			targets[r] = asDirectory(target)
+			return nil
+		}
 		text, err := s.open(r, content, nil, depth)
 		if text != nil {
 			part := newSection(s, r, true)
 			err = part.read(text)
 			part.finish(true)
 		}
-		if err != nil {
-			r.Err = err
-		}
+		r.Err = cmp.Or(err, r.Err)
 		return s.ctx.Err()
 	})
+	slices.Sort(names)
+	for link, target := range targets {
+		i, _ := slices.BinarySearch(names, target)
+		link.isStrayLink = i == len(names) || !strings.HasPrefix(names[i], target)
+	}
+	return err
 }
+
+// asDirectory returns a path in an archive in the form that the paths at and below it start with.
+func asDirectory(name string) string { return path.Join("/archive", name) + "/" }
 
 // open detects the shape of an input and returns its text. If it is an archive, open reads it and returns nil.
 func (s *scan) open(r *Result, source io.Reader, file *os.File, depth int) (io.Reader, error) {
-	start := &replay{source: source}
-	text, err := r.detect(start)
-	if err == nil {
-		return text, nil
+	text, err := r.detect(source)
+	if a, ok := errors.AsType[archive](err); ok {
+		return nil, s.readArchive(r, a, file, depth+1)
 	}
-	if archiveErr := s.readArchive(r, start.again(), file, depth+1); archiveErr != errNotAnArchive {
-		return nil, archiveErr
-	}
-	return nil, err
+	return text, err
 }

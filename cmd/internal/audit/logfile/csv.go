@@ -214,6 +214,8 @@ type tableReader struct {
 // readTable cannot continue after an error of quoting, where nothing tells a row from a line inside a cell.
 func (c *section) readTable(source io.Reader) error {
 	t := tableReader{section: c, dialect: c.result.table, buffer: bufio.NewReader(nil)}
+	hasField := slices.ContainsFunc(t.columns, func(name string) bool { return classify(name).isEventField })
+	c.records.forgery.hasUnquotedFields = hasField && (t.delimiter == '\t' || t.delimiter == '|')
 	if t.endsInCR {
 		source = lineFeeds{source}
 	}
@@ -287,9 +289,14 @@ func (t *tableReader) row(row []byte) error {
 	if err != nil || isBlankRow(cells) || slices.Equal(cells, t.columns) {
 		return err
 	}
+	signs := &t.records.forgery
 	if len(cells) != len(t.columns) { // a client's delimiter can push an empty cell out of the row
 		t.records.refuse(errRowWidth)
+		signs.hasBrokenRow = signs.hasBrokenRow || bytes.HasSuffix(row, []byte{'\n'}) // otherwise the file was cut
 		return nil
+	}
+	if quotesLineBreaks := bytes.Count(row, []byte{'\n'}) > 1; quotesLineBreaks {
+		defer func(before bool) { signs.hasBrokenRow = before }(signs.hasBrokenRow)
 	}
 	t.records.record(namedRow(t.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
 	t.holdsLines = t.holdsLines || t.hasOriginals && bytes.Contains(row, verbMember)

@@ -36,12 +36,11 @@ var (
 )
 
 // detect sets the shape and returns the input's whole text.
-func (r *Result) detect(source *replay) (io.Reader, error) {
+func (r *Result) detect(source io.Reader) (io.Reader, error) {
 	text, err := textfile.NewReader(source)
 	if err != nil {
 		return nil, err
 	}
-	source.stop()
 	head, err := io.ReadAll(io.LimitReader(text, headSize))
 	r.Layers, r.Err = text.Layers, err
 	shape, recognized := envelope.Detect(head)

@@ -45,7 +45,7 @@ func isIndentedString(line []byte) bool {
 	return isString(bytes.TrimSpace(line)) && !isString(line)
 }
 
-// lineCells returns the objects in a line, which may be quoted. It fails if one is cut or stands in an unsafe context.
+// lineCells returns the objects in a line, which may be quoted. It fails if one is cut, or if the text around it is unsafeContext.
 func lineCells(line []byte) (cells []lineCell, ok bool) {
 	const journalLineMax = 48 << 10 // journald's text output splits longer lines without a mark
 	lineLength := len(line)

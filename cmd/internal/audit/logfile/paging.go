@@ -5,7 +5,9 @@ package logfile
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,8 +17,12 @@ import (
 
 // These match folded paths in a page, which is an object around a list of records.
 var (
-	tokenPath = regexp.MustCompile(`(next(page|forward)?token|pagetoken|skiptoken|continuationtoken|nextlink|nextcursor|linksnext|pageafter)$|^(meta|metadata|paging|pagination)?(cursor|next|continue)$`)
-	totalPath = regexp.MustCompile(`(hitstotal(value)?|recordsmatched|total(rows|results|count)|numfound)$|^(meta|metadata|paging|pagination)?total(value)?$`)
+	tokenPath  = regexp.MustCompile(`(next(page|forward)?token|pagetoken|skiptoken|continuationtoken|nextlink|nextcursor|linksnext|pageafter)$|^(meta|metadata|paging|pagination)?(cursor|next|continue)$`)
+	totalPath  = regexp.MustCompile(`(hitstotal(value)?|total(rows|results|count)|numfound)$|^(meta|metadata|paging|pagination)?total(value)?$`)
+	offsetPath = regexp.MustCompile(`^(meta|metadata|paging|pagination|init)?offset$`)
+	// limitPath shows that an offset is a page's, and not a position in a queue.
+	limitPath  = regexp.MustCompile(`^(meta|metadata|paging|pagination)?(limit|pagesize)$|^initoffset$`)
+	numberPath = regexp.MustCompile(`^(meta|metadata|paging|pagination)?(current)?page(number)?$`)
 	// partialValue matches a path and its value.
 	partialValue = regexp.MustCompile(`(timedout|ispartial|hasmore|truncated)=true$|totalrelation=gte$|shardsfailed=[1-9]|^status=(Running|Scheduled|Timeout|Cancelled|Failed)$|^errorcode=PartialError$`)
 
@@ -31,8 +37,13 @@ const deepestPageMember = 3
 // paging is what the pages of one input say about the whole result.
 type paging struct {
 	rows      int64
-	totals    map[int64]bool // the pages of one query have the same
-	hasToken  bool           // the last page names a next one
+	pageRows  int64           // of the page that is being noted, if known
+	reach     int64           // the most rows that a page's offset implies
+	totals    map[int64]int64 // how many pages have each; those of one query have the same
+	numbers   map[int64]bool  // of the pages
+	matched   int64           // the sum of Logs Insights' totals, whose results are not paged
+	hasToken  bool            // the last page names a next one
+	hasLimit  bool
 	isPartial bool
 }
 
@@ -48,22 +59,23 @@ func (p *paging) members(object []byte, path string, depth int) {
 }
 
 func (p *paging) note(path, value string) {
+	number, err := strconv.ParseFloat(value, 64)
+	count, isCount := int64(number), err == nil && number >= 0
+	p.hasLimit = p.hasLimit || limitPath.MatchString(path)
 	switch {
 	case tokenPath.MatchString(path):
 		p.hasToken = p.hasToken || !isPlaceholder(value)
-	case totalPath.MatchString(path):
-		total, _ := strconv.ParseFloat(value, 64) // any other value is no total
-		p.addTotal(int64(total))
+	case isCount && strings.HasSuffix(path, "recordsmatched"):
+		p.matched += count
+	case isCount && totalPath.MatchString(path):
+		p.add(paging{totals: map[int64]int64{count: 1}}, false)
+	case isCount && offsetPath.MatchString(path):
+		p.reach = max(p.reach, count+p.pageRows)
+	case isCount && numberPath.MatchString(path):
+		p.add(paging{numbers: map[int64]bool{count: true}}, false)
 	case partialValue.MatchString(path + "=" + value):
 		p.isPartial = true
 	}
-}
-
-func (p *paging) addTotal(total int64) {
-	if p.totals == nil {
-		p.totals = map[int64]bool{}
-	}
-	p.totals[max(total, 0)] = true
 }
 
 // textLine notes a line of the AWS CLI's text output.
@@ -111,11 +123,15 @@ func (p *paging) between(text []byte) {
 
 // add adds a section of the input.
 func (p *paging) add(section paging, isLast bool) {
-	p.rows += section.rows
-	for total := range section.totals {
-		p.addTotal(total)
+	if p.totals == nil {
+		p.totals, p.numbers = map[int64]int64{}, map[int64]bool{}
 	}
-	p.isPartial = p.isPartial || section.isPartial
+	p.rows, p.matched, p.reach = p.rows+section.rows, p.matched+section.matched, max(p.reach, section.reach)
+	for total, pages := range section.totals {
+		p.totals[total] += pages
+	}
+	maps.Copy(p.numbers, section.numbers)
+	p.hasLimit, p.isPartial = p.hasLimit || section.hasLimit, p.isPartial || section.isPartial
 	if isLast {
 		p.hasToken = section.hasToken
 	}
@@ -123,19 +139,41 @@ func (p *paging) add(section paging, isLast bool) {
 
 // shortfall says why the input is not the whole result, or returns "".
 func (p *paging) shortfall(events int64) string {
-	var matched int64
-	for total := range p.totals {
-		matched += total
-	}
-	switch rows := max(p.rows, events); {
+	switch rows, matched := max(p.rows, events), p.expectedRows(); {
 	case matched > rows:
 		return fmt.Sprintf("has %d of the %d records that its query matched", rows, matched)
+	case p.hasLimit && p.reach > rows, p.skipsNumber():
+		return "lacks a page"
 	case p.hasToken:
 		return "ends with the token of a next page"
 	case p.isPartial:
 		return "is marked as a partial result"
 	}
 	return ""
+}
+
+// expectedRows adds up the totals. Pages with the same total are of one query, until they have more rows than that.
+func (p *paging) expectedRows() int64 {
+	expected := p.matched
+	for total := range p.totals {
+		expected += total
+	}
+	for _, total := range slices.Sorted(maps.Keys(p.totals)) {
+		for pages := p.totals[total]; pages > 1 && expected < p.rows; pages-- {
+			expected += total
+		}
+	}
+	return expected
+}
+
+// skipsNumber allows the first page to be 0 or 1.
+func (p *paging) skipsNumber() bool {
+	for number := range p.numbers {
+		if number > 1 && !p.numbers[number-1] {
+			return true
+		}
+	}
+	return false
 }
 
 // outsideRecords receives the input of an envelope.Splitter, and notes the text that is in none of its records.

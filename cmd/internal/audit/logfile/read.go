@@ -68,6 +68,9 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	logs := &Summary{Coverage: Coverage(results, from, until, now)}
 	var failures []error
 	for i := range results {
+		if r := &results[i]; errors.Is(r.Err, errForgeable) {
+			return fmt.Errorf("%s: %w", printable.Name(r.Path), r.Err)
+		}
 		if err := logs.add(&results[i], s.Warn); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", printable.Name(results[i].Path), err))
 		}

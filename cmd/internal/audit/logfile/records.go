@@ -28,6 +28,7 @@ type recordReader struct {
 	refused func(error)
 
 	paging
+	forgery forgery
 	// hasUnread is true if a record without an event has encoded data or a request for Secrets.
 	hasUnread bool
 	results   int64 // calls of found and refused
@@ -73,6 +74,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		s.readings = append(s.readings, s.fragments...)
 	}
 	if len(s.readings) > 0 {
+		r.forgery.hasBrokenRow = r.forgery.hasBrokenRow || slices.ContainsFunc(s.readings, reading.hasMultilineName)
 		if chosen, err := choose(s.readings, r.names); err != nil {
 			r.refuse(err)
 		} else {
@@ -81,6 +83,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		}
 		return
 	}
+	r.forgery.add(forgery{agentPlaces: s.agentPlaces})
 	before, rowsBefore, hadToken := r.results, r.rows, r.hasToken
 	r.hasToken = false            // if this is a page, it is the one that the token named
 	var longest, withEvents int64 // lengths of lists; one without events can be a histogram or a schema
@@ -100,7 +103,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	}
 	hasEvents := r.results > before
 	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
-		r.rows = max(r.rows, rowsBefore+cmp.Or(withEvents, longest))
+		r.rows, r.pageRows = max(r.rows, rowsBefore+cmp.Or(withEvents, longest)), withEvents
 		r.members(text, "", 0)
 	} else if !hasEvents {
 		r.hasToken = hadToken

@@ -100,6 +100,7 @@ type Result struct {
 	clusters  map[string]bool
 	table     *dialect
 	paging    paging
+	forgery   forgery
 	sample    []byte // the start of the text, until that has been read
 
 	hasEntries bool // of Cloud Logging
@@ -112,6 +113,9 @@ type Result struct {
 func (r *Result) unread() (cause, remedy string) {
 	if shortfall := r.paging.shortfall(r.Events); shortfall != "" {
 		return shortfall, "Export the whole result, or join its pages in one file."
+	}
+	if r.isStrayLink {
+		return "is a link to something that is not in the input", "Add its target, or leave the link out."
 	}
 	if r.hasUnread || r.hasTraces && r.Events == 0 {
 		return "may hold audit events in a form that was not read", "Export them as JSON or CSV, or leave the file out."
@@ -175,6 +179,7 @@ func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 	case <-done:
 		results := make([]Result, len(s.results))
 		for i, r := range s.results {
+			r.Err = cmp.Or(r.forgeable(), r.Err)
 			results[i] = *r
 		}
 		return results, ctx.Err()
@@ -202,6 +207,9 @@ func totalSize(inputs []Input) (total int64) {
 
 // start hands the sections of one input to the workers. The last to finish closes the file.
 func (s *scan) start(r *Result) (err error) {
+	if r.isStrayLink {
+		return nil
+	}
 	var file *os.File // Close and Stat of a nil file fail harmlessly
 	source := s.Stdin
 	if r.Path != Stdin {

@@ -53,6 +53,7 @@ type search struct {
 	readings       []reading
 	fragments      []reading // objects with the fields of an event, but without its audit ID
 	lists          []recordList
+	agentPlaces    []string
 	hasAuditFields bool
 	isOtherService bool // of Cloud Logging
 	err            error
@@ -76,6 +77,8 @@ func (s *search) value(value []byte, at origin) {
 		s.array(value, at, nil)
 	case value[0] == '"' && mayHoldEvent(value):
 		s.text(bytes.TrimSpace(jsonscan.AppendText(make([]byte, 0, len(value)), value)), at.copyOf(value))
+	case isUserAgent(value):
+		s.agentPlaces = append(s.agentPlaces, at.path())
 	}
 }
 
@@ -113,7 +116,7 @@ func (s *search) object(object []byte, at origin) {
 			s.lists = append(s.lists, recordList{origin: at.copyOf(m.value), array: slices.Concat([]byte("["), m.value, []byte("]"))})
 		case m.value[0] == '[' && isRows(m.name):
 			s.array(m.value, at.child("."+m.name.raw), columns)
-		case m.value[0] == '{', m.value[0] == '[', mayHoldEvent(m.value):
+		case m.value[0] == '{', m.value[0] == '[', mayHoldEvent(m.value), isUserAgent(m.value):
 			s.value(m.value, at.child("."+m.name.raw))
 		default:
 			s.hasAuditFields = s.hasAuditFields || m.name.isAuditField && hasValue(m.value)

@@ -104,7 +104,7 @@ func (c *section) readRange(file *os.File, start, end int64, last bool) error {
 func (c *section) thin(text []byte) io.Reader {
 	next := c.result.frame.next
 	closing := slices.Concat(next[:len(next)-1], []byte("},"))
-	var kept []byte
+	kept := make([]byte, 0, len(text)/16)
 	copied, start, lines, hit := 0, -1, int64(0), -1
 	for at, end := 0, 0; c.words != nil; at = end + 1 {
 		if end = at + bytes.IndexByte(text[at:], '\n'); end < at {
@@ -144,6 +144,7 @@ func (c *section) finish(isLast bool) {
 	r := c.result
 	r.Add(c.Counts)
 	r.paging.add(c.records.paging, isLast)
+	r.forgery.add(c.records.forgery)
 	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
 	r.hasEntries = r.hasEntries || c.hasEntries
 	r.hasUnread = r.hasUnread || c.records.hasUnread
@@ -247,6 +248,9 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 		line = undecorated(line)
 		c.records.textLine(line)
 		isOtherField := bytes.HasPrefix(line, []byte(insightsField)) && !bytes.HasPrefix(line, []byte(insightsMessage))
+		if isOtherField && !bytes.HasPrefix(line, []byte(insightsField+"@")) { // those with @ are the store's own
+			c.records.forgery.hasUnquotedFields = true
+		}
 		if c.extractor.Lines++; isOtherField || c.records.line(line) {
 			return
 		}
@@ -405,6 +409,9 @@ func (c *section) event(e event.Event) {
 }
 
 func (c *section) problem(p ingest.Problem) {
+	if isUserAgent(p.Text) {
+		c.records.forgery.add(forgery{agentPlaces: []string{origin{}.path()}})
+	}
 	isRelevant := c.mayHide(p)
 	if c.Unreadable++; isRelevant {
 		c.Relevant++

@@ -1,0 +1,64 @@
+package logfile
+
+// Exports in which a client's text cannot be told from a record. None of their events is used.
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
+)
+
+var (
+	errForgeable = errors.New("two readings are possible")
+	// userAgent matches a whole value that is the user agent of a client-go program.
+	userAgent = regexp.MustCompile(`^"?[\w.-]+/[\w.+-]+ \(\w+/\w+\) kubernetes/[\w$:%/.-]+"?\s*$`)
+)
+
+// forgery holds the signs of such an export.
+type forgery struct {
+	agentPlaces []string // where records without an event have a user agent
+	// hasUnquotedFields is true if fields are exported as text in which a line break starts a record.
+	hasUnquotedFields bool
+	hasBrokenRow      bool // a row has the wrong width, or the name of its object has a line break
+}
+
+func isUserAgent(value []byte) bool {
+	return bytes.Contains(value[:min(len(value), 128)], []byte(") kubernetes/")) && userAgent.Match(value)
+}
+
+func (f *forgery) add(other forgery) {
+	const mostPlaces = 16
+	for _, place := range other.agentPlaces {
+		if len(f.agentPlaces) < mostPlaces && !slices.Contains(f.agentPlaces, place) {
+			f.agentPlaces = append(f.agentPlaces, place)
+		}
+	}
+	f.hasUnquotedFields, f.hasBrokenRow = f.hasUnquotedFields || other.hasUnquotedFields, f.hasBrokenRow || other.hasBrokenRow
+}
+
+func (r reading) hasMultilineName() bool {
+	return slices.ContainsFunc(r.members, func(m member) bool {
+		return m.name.isAuditField && strings.Contains(m.name.folded, "objectref") && bytes.Contains(m.value, []byte(`\n`))
+	})
+}
+
+// forgeable returns an errForgeable if any event of the input may be a client's text.
+func (r *Result) forgeable() error {
+	places := r.places
+	if r.Shape.Format == envelope.Plain {
+		places = []string{origin{}.path()}
+	}
+	switch f := r.forgery; {
+	case r.Events == 0:
+	case slices.ContainsFunc(places, func(place string) bool { return slices.Contains(f.agentPlaces, place) }):
+		return fmt.Errorf("%w: other records have a user agent where the events are; export all fields, or the original lines", errForgeable)
+	case f.hasUnquotedFields && f.hasBrokenRow:
+		return fmt.Errorf("%w: a line break or a delimiter in a field may have added rows; export the log as JSON or CSV", errForgeable)
+	}
+	return nil
+}
