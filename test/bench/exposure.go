@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
@@ -47,9 +46,9 @@ func (b *bencher) exposure(ctx context.Context) (figures []figure, err error) {
 		return nil, err
 	}
 	figures = append(figures, figure{"mintlog-audit exposure, peak resident memory, one row among a million Secrets", mib(cost.resident), "-", "-", "≤ 100 MiB"})
-	cost, _ = runCosted(ctx, nil, "", program, "who", "secret/*", "--max-rows=30000", "--log", log) // it fails, and the next run shows why
-	if out, _ := exec.CommandContext(ctx, program, "who", "secret/*", "--max-rows=30000", "--log", log).CombinedOutput(); !strings.Contains(string(out), "narrow the search") {
-		return figures, errors.New("who did not refuse a million rows")
+	cost, err = runCosted(ctx, nil, "", program, "who", "secret/*", "--max-rows=30000", "--log", log)
+	if err == nil || !strings.Contains(err.Error(), "narrow the search") {
+		return figures, errors.Join(errors.New("who did not refuse a million rows"), err)
 	}
 	figures = append(figures, figure{"mintlog-audit who 'secret/*' --max-rows 30000 on that log, peak resident memory until it refuses", mib(cost.resident), "-", "-", "≤ 100 MiB"})
 
@@ -60,13 +59,18 @@ func (b *bencher) exposure(ctx context.Context) (figures []figure, err error) {
 	if err := (secretLog{events: whoLogEvents}).save(log); err != nil {
 		return figures, err
 	}
-	elapsed, cpu, err := compareRuns(ctx, whoLogRounds, "orders-db",
-		[]string{program, "exposure", whoLogUser, "--log", log}, []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogSQL, log)})
-	if err != nil {
-		return figures, err
+	for _, c := range []struct{ what, namespace, want string }{
+		{"with Secrets to rotate", "tenant-acme", "orders-db"},
+		{"with nothing to rotate", "tenant-other", ""},
+	} {
+		elapsed, cpu, err := compareRuns(ctx, whoLogRounds, c.want,
+			[]string{program, "exposure", whoLogUser, "-n", c.namespace, "--log", log}, []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogSQL, log)})
+		if err != nil {
+			return figures, err
+		}
+		what := "mintlog-audit exposure, elapsed, 500,000 events, " + c.what + "; baseline: the user's Secret requests with DuckDB's read_ndjson"
+		figures = append(figures, figure{what, ms(elapsed[0]), ms(elapsed[1]), ratio(elapsed[0], elapsed[1]), "≤ 0.5"},
+			figure{"the same, CPU time", ms(cpu[0]), ms(cpu[1]), ratio(cpu[0], cpu[1]), "-"})
 	}
-	return append(figures,
-		figure{"mintlog-audit exposure, elapsed, 500,000 events; baseline: the user's Secret requests with DuckDB's read_ndjson",
-			ms(elapsed[0]), ms(elapsed[1]), ratio(elapsed[0], elapsed[1]), "≤ 0.5"},
-		figure{"the same, CPU time", ms(cpu[0]), ms(cpu[1]), ratio(cpu[0], cpu[1]), "-"}), nil
+	return figures, nil
 }

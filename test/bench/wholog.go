@@ -24,6 +24,7 @@ import (
 const (
 	whoLogEvents = 500_000
 	whoLogRounds = 5
+	slowRounds   = 3  // against a baseline that takes seconds
 	secretEvery  = 20 // lines, of which one is a Secret event
 	whoLogUser   = "dev07@example.org"
 	// whoLogFilter selects what "who secret/orders-db -n tenant-acme" does, without merging stages or folding repeats.
@@ -126,12 +127,14 @@ type commandCost struct {
 	resident     float64
 }
 
-// runCosted runs a program whose output must contain want. It samples the peak memory, because the figure that the
+// runCosted runs a program whose output must contain want, and which must succeed. It samples the peak memory, because the figure that the
 // kernel reports at exit includes this process's.
 func runCosted(ctx context.Context, stdin io.Reader, want string, line ...string) (cost commandCost, err error) {
 	var out bytes.Buffer
 	command := exec.CommandContext(ctx, line[0], line[1:]...)
-	command.Env, command.Stdin, command.Stdout = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH"), "HOME=" + os.TempDir()}, stdin, &out
+	var messages strings.Builder
+	command.Env = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH"), "HOME=" + os.TempDir()}
+	command.Stdin, command.Stdout, command.Stderr = stdin, &out, &messages
 	began, ended := time.Now(), make(chan error, 1)
 	if err := command.Start(); err != nil {
 		return cost, err
@@ -145,7 +148,7 @@ func runCosted(ctx context.Context, stdin io.Reader, want string, line ...string
 		case err := <-ended:
 			cost.elapsed, cost.cpu = time.Since(began), command.ProcessState.UserTime()+command.ProcessState.SystemTime()
 			if err != nil || !bytes.Contains(out.Bytes(), []byte(want)) {
-				return cost, errors.Join(fmt.Errorf("%s failed or did not print %q", line[0], want), err)
+				return cost, errors.Join(fmt.Errorf("%s failed or did not print %q: %s", line[0], want, messages.String()), err)
 			}
 			return cost, nil
 		}
@@ -158,6 +161,9 @@ func (b *bencher) duckDB(ctx context.Context) (string, error) {
 		return path, nil
 	}
 	prefix := b.path("duckdb")
+	if path, err := exec.LookPath(filepath.Join(prefix, "bin", "duckdb")); err == nil {
+		return path, nil
+	}
 	out, err := exec.CommandContext(ctx, "micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge", "duckdb-cli").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("put duckdb or micromamba in PATH: %w: %s", err, out)
@@ -206,11 +212,11 @@ func (b *bencher) whoLog(ctx context.Context) (figures []figure, failed error) {
 		missing      error
 	}{
 		{"one Secret in 500,000 events, 5 % of them for Secrets; baseline: rg -F NAME", "≤ 1.5", whoLogRounds, who(plain), []string{rg, "-F", "orders-db", plain}, noRg},
-		{"one Secret in their CloudWatch export; baseline: rg -F NAME", "≤ 4", whoLogRounds, who(export), []string{rg, "-F", "orders-db", export}, noRg},
-		{"one Secret in the log with gzip; baseline: rg -z -F NAME", "≤ 0.5", whoLogRounds, who(zipped), []string{rg, "-z", "-F", "orders-db", zipped}, noRg},
+		{"one Secret in their CloudWatch export; baseline: rg -F NAME", "≤ 3.7", whoLogRounds, who(export), []string{rg, "-F", "orders-db", export}, noRg},
+		{"one Secret in the log with gzip; baseline: rg -z -F NAME", "≤ 0.18", slowRounds, who(zipped), []string{rg, "-z", "-F", "orders-db", zipped}, noRg},
 		{"all Secrets of one user; baseline: DuckDB's read_ndjson", "≤ 0.5", whoLogRounds,
 			[]string{program, "who", "secret/*", "--by", whoLogUser, "--log", plain}, []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogSQL, plain)}, noDuckDB},
-		{"one Secret in their CSV export; baseline: DuckDB's read_csv", "≤ 0.5", whoLogRounds,
+		{"one Secret in their CSV export; baseline: DuckDB's read_csv", "≤ 0.5", slowRounds,
 			who(table), []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogCSVSQL, table)}, noDuckDB},
 		{"one Secret, one run; baseline: the equivalent jq filter", "≤ 0.05", 1, who(plain), []string{jq, "-c", whoLogFilter, plain}, noJq},
 	} {
