@@ -81,7 +81,10 @@ func (d *dialect) namedColumns() int {
 }
 
 func (d *dialect) hasColumnNames() bool {
-	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, func(name string) bool { return !columnName.MatchString(strings.TrimSpace(name)) })
+	isValue := func(cell string) bool {
+		return !columnName.MatchString(strings.TrimSpace(cell)) || isUserAgent([]byte(cell))
+	}
+	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, isValue)
 }
 
 // fits reports whether the first row that may have an event has the header's width. It also decides the quoting.
