@@ -71,6 +71,14 @@ type Probing struct {
 	RequiredFrom time.Time `json:"requiredFrom,omitzero"`
 }
 
+// A Prober sends probes, and counts them in a state that its caller stores, so that a restart cannot hide a lost one.
+type Prober interface {
+	// Advance sends a round if one is due. isNew says that no projector has run before.
+	Advance(ctx context.Context, state *Probing, isNew bool) error
+	// Finish sends a round now.
+	Finish(context.Context, *Probing) error
+}
+
 // ProbingKey is the ConfigMap's key for Probing. A projector before 0.5.0 removes it.
 const ProbingKey = "probes.json"
 

@@ -34,7 +34,7 @@ type Recorder struct {
 	// Refold rewrites one account's history from the stored evidence.
 	Refold func(ctx context.Context, namespace, credential string) error
 	Log    *slog.Logger
-	Prober *Prober // nil: no probes are sent
+	Prober coverage.Prober // nil: no probes are sent
 
 	unaccepted *prometheus.GaugeVec // without labels, so that it can be absent
 }
@@ -147,7 +147,23 @@ func (r *Recorder) probe(ctx context.Context, record *Record, isNew bool) (err e
 			record.Probing.RequiredFrom = slices.MaxFunc([]time.Time{proven, time.Unix(record.Probing.Series, 0).UTC()}, time.Time.Compare)
 		}
 	}
-	return errors.Join(err, r.Prober.advance(ctx, &record.Probing, isNew, time.Now()))
+	return errors.Join(err, r.Prober.Advance(ctx, &record.Probing, isNew))
+}
+
+// probeAtExit sends a round while ingest may be stopping too. Those probes mark where it has to resume reading, so
+// they reveal a part of the log that is lost before the next start.
+func (r *Recorder) probeAtExit(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	configMap, err := r.ConfigMaps.Get(ctx, ConfigMapName, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	record, err := decode(configMap)
+	if err != nil || record.Probing.Sent == 0 {
+		return err
+	}
+	return errors.Join(r.Prober.Finish(ctx, &record.Probing), r.store(ctx, configMap, record))
 }
 
 // syncGaps gives a recreated stream the recorded gaps, and then records the stream's.

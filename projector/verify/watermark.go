@@ -48,7 +48,7 @@ func (r *Report) addProof(p proof) {
 	r.Until, r.Unproven = p.end.UTC(), p.unproven
 	r.Log.Doubts = slices.DeleteFunc(r.Log.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonPending && p.isLater(d.First) })
 	for _, hole := range p.holes {
-		r.Log.Doubts = append(r.Log.Doubts, archive.DoubtOfHole(hole))
+		r.Log.Doubts = append(r.Log.Doubts, archive.Doubt{Reason: archive.ReasonNoProbe, Message: hole.Detail, First: hole.From, Last: hole.Until})
 		if !hole.Until.IsZero() {
 			r.addLosses([]gap.Gap{coverage.GapOfHole(hole)})
 		}

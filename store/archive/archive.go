@@ -5,8 +5,7 @@
 // order across crashes. Change rows pass through the same stream, whose conditional append lets only one replica write a
 // row. Their batches count no sealed rows, so 0.3.0 skips them.
 //
-// Archiving and verification are limited by mintlog's CPU time, not by VictoriaLogs. Verification reads the archive twice,
-// once for the change rows.
+// Archiving and verification are limited by mintlog's CPU time, not by VictoriaLogs.
 package archive
 
 import (

@@ -136,7 +136,7 @@ func (c *checker) isDroppedForSpace(day time.Time) bool {
 	return c.hasDiskLimit != nil && !next.After(c.Now) && (c.oldestDay.IsZero() || !next.After(c.oldestDay)) && c.hasDiskLimit()
 }
 
-// defaultRetention is VictoriaLogs' own default. It stands in for the retention in a seal that records none.
+// defaultRetention is VictoriaLogs' own default, which is assumed for a seal that records no retention.
 const defaultRetention = 7 * oneDay
 
 // hasExpired reports whether a day is gone that was beyond the retention which VictoriaLogs had at some time. A seal's

@@ -14,11 +14,6 @@ const (
 	ReasonUnprovenEnd Reason = "UnprovenEnd"
 )
 
-// DoubtOfHole returns the doubt about a period in which no probe got through.
-func DoubtOfHole(hole coverage.Span) Doubt {
-	return Doubt{Reason: ReasonNoProbe, Message: hole.Detail, First: hole.From, Last: hole.Until}
-}
-
 // An endProof selects the watermarks of an export that matter for its end. Only their signatures are checked.
 type endProof struct {
 	*checker
@@ -80,7 +75,7 @@ func (c *checker) proveEnd(source rowSource) (doubts []Doubt, err error) {
 	}
 	for _, hole := range marks.Holes() {
 		if hole.From.Before(c.Until) && hole.Until.After(c.Kept) {
-			doubts = append(doubts, DoubtOfHole(hole))
+			doubts = append(doubts, Doubt{Reason: ReasonNoProbe, Message: hole.Detail, First: hole.From, Last: hole.Until})
 		}
 	}
 	return doubts, nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/cmd/internal/prober"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/policyprobe"
 	"github.com/mintlog/mintlog/projector"
@@ -74,16 +75,16 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 		return nil, err
 	}
 	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
-	prober := &seals.Prober{Config: c.Config, Namespace: house.namespace, Interval: coverage.ProbeInterval(deadline), Addresses: f.probed}
+	probes := &prober.Prober{Config: c.Config, Namespace: house.namespace, Interval: coverage.ProbeInterval(deadline), Addresses: f.probed}
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
-		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, prober),
+		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes),
 	}, nil
 }
 
 // recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
-func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error, prober *seals.Prober) part {
-	recorder := &seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.Log, Prober: prober}
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error, probes coverage.Prober) part {
+	recorder := &seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.Log, Prober: probes}
 	recorder.Register(p.Registry)
 	return recorder.Run
 }

@@ -1,4 +1,4 @@
-package seals
+package prober
 
 import (
 	"math/rand/v2"

@@ -1,8 +1,8 @@
-package seals
+// Package prober sends the requests whose arrival in the archive proves that the audit log is being recorded.
+package prober
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -22,13 +22,14 @@ import (
 
 const (
 	probeTimeout = 2 * time.Second
+	// early is how much sooner a round may be sent, so that it need not wait for another call.
+	early = 2500 * time.Millisecond
 	// longestPause is how long the numbers of a series continue without a probe, as during a restart. After a longer pause
 	// a new series begins, and the pause is not covered.
 	longestPause = 5 * time.Minute
 )
 
-// A Prober sends the requests whose arrival in the archive proves that the audit log is being recorded. A Recorder runs it,
-// and stores its count in the ConfigMap, so that a restart cannot hide a lost probe.
+// A Prober is the coverage.Prober of a cluster.
 type Prober struct {
 	Config    *rest.Config
 	Namespace string        // mintlog's own
@@ -40,8 +41,8 @@ type Prober struct {
 	clients map[string]rest.Interface // by address; the empty one is Config's
 }
 
-// advance sends a round of probes if one is due, and updates the state. isNew says that no projector has run before.
-func (p *Prober) advance(ctx context.Context, state *coverage.Probing, isNew bool, now time.Time) error {
+func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew bool) error {
+	now := time.Now()
 	p.recall(state)
 	state.Interval = p.Interval
 	pause := now.Sub(state.SentAt).Abs()
@@ -52,7 +53,7 @@ func (p *Prober) advance(ctx context.Context, state *coverage.Probing, isNew boo
 		}
 		return nil
 	}
-	if state.Sent > 0 && pause < p.Interval-interval/2 {
+	if state.Sent > 0 && pause < p.Interval-early {
 		return nil
 	}
 	return p.sendRound(ctx, state, p.servers(ctx), now)
@@ -141,21 +142,9 @@ func (p *Prober) servers(ctx context.Context) (addresses []string) {
 	return addresses
 }
 
-// probeAtExit sends a round while ingest may be stopping too. Those probes mark where it has to resume reading, so
-// they reveal a part of the log that is lost before the next start.
-func (r *Recorder) probeAtExit(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)
-	defer cancel()
-	configMap, err := r.ConfigMaps.Get(ctx, ConfigMapName, metav1.GetOptions{})
-	if err != nil {
-		return err
-	}
-	record, err := decode(configMap)
-	if err != nil || record.Probing.Sent == 0 {
-		return err
-	}
-	r.Prober.recall(&record.Probing)
-	return errors.Join(r.Prober.sendRound(ctx, &record.Probing, r.Prober.servers(ctx), time.Now()), r.store(ctx, configMap, record))
+func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
+	p.recall(state)
+	return p.sendRound(ctx, state, p.servers(ctx), time.Now())
 }
 
 // recall adds the probes that this process has sent and could not record.
