@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -63,8 +64,9 @@ type Options struct {
 
 // A Server serves the API.
 type Server struct {
-	generic *genericapiserver.GenericAPIServer
-	address net.Addr
+	generic  *genericapiserver.GenericAPIServer
+	address  net.Addr
+	draining *atomic.Bool
 }
 
 // New listens and prepares to serve. It fails if kube-apiserver is not set up so that everything served here stands in
@@ -96,6 +98,7 @@ func (s *Server) Address() net.Addr { return s.address }
 
 // Run serves until ctx is done, and then until the requests in flight are answered.
 func (s *Server) Run(ctx context.Context) error {
+	defer context.AfterFunc(ctx, func() { s.draining.Store(true) })()
 	if err := s.generic.PrepareRun().RunWithContext(ctx); err != nil {
 		return fmt.Errorf("serve the API: %w", err)
 	}
@@ -147,8 +150,9 @@ func build(o Options, proxy *frontProxy, serving *genericapiserver.SecureServing
 	config.OpenAPIV3Config = genericapiserver.DefaultOpenAPIV3Config(openapi.GetOpenAPIDefinitions, namer)
 	config.OpenAPIConfig.Info.Title, config.OpenAPIV3Config.Info.Title = "mintlog", "mintlog"
 
+	draining := &atomic.Bool{}
 	config.BuildHandlerChainFunc = func(api http.Handler, c *genericapiserver.Config) http.Handler {
-		return newGuard(genericapiserver.DefaultBuildHandlerChain(api, c), o.Log, o.Registerer)
+		return closeWhile(draining, newGuard(genericapiserver.DefaultBuildHandlerChain(api, c), o.Log, o.Registerer))
 	}
 	generic, err := config.Complete(nil).New("mintlog", genericapiserver.NewEmptyDelegate())
 	if err != nil {
@@ -161,7 +165,18 @@ func build(o Options, proxy *frontProxy, serving *genericapiserver.SecureServing
 	if err := generic.InstallAPIGroup(&group); err != nil {
 		return nil, fmt.Errorf("install the API group %s: %w", v1alpha1.GroupName, err)
 	}
-	return &Server{generic: generic, address: serving.Listener.Addr()}, nil
+	return &Server{generic: generic, address: serving.Listener.Addr(), draining: draining}, nil
+}
+
+// closeWhile ends each connection after its response while the server drains. kube-apiserver's open connections stay with
+// this pod after the Service has dropped it, and a request on one would get 503 when the shutdown delay ends.
+func closeWhile(draining *atomic.Bool, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if draining.Load() {
+			w.Header().Set("Connection", "close")
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // readiness is that the front proxy is known by its certificates, and what else the server was given.
