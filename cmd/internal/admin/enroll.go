@@ -81,7 +81,7 @@ func (f *enrolFlags) note() string {
 func enrollCommand() *cobra.Command {
 	f := enrolFlags{binds: true}
 	var accounts []string
-	var add, yes bool
+	var add, yes, existing bool
 	c := &cobra.Command{
 		Use:   "enroll NAMESPACE…",
 		Short: "Authorize mintlog to manage the accounts in namespaces",
@@ -102,6 +102,10 @@ The command is idempotent.`,
   mintlog enroll shop --accounts orders.reports --add --dry-run -o yaml
   mintlog enroll tenant-acme tenant-beta`,
 		Args: func(c *cobra.Command, namespaces []string) error {
+			if existing {
+				selects := len(namespaces) > 0 || c.Flags().Changed("accounts")
+				return cli.Unless(!selects && f.output == "", "--existing takes no namespaces, --accounts or --output")
+			}
 			if !c.Flags().Changed("accounts") {
 				return cmp.Or(someNamespaces(c, namespaces), cli.Unless(!add && f.output == "", "--add and --output require --accounts"))
 			}
@@ -111,6 +115,9 @@ The command is idempotent.`,
 			return someNamespaces(c, namespaces)
 		},
 		RunE: func(c *cobra.Command, namespaces []string) error {
+			if existing {
+				return f.rebindExisting(c, add)
+			}
 			if !c.Flags().Changed("accounts") {
 				return f.forEach(c, namespaces, func(e *enrolment.Enroller, ctx context.Context, namespace string) ([]enrolment.Change, error) {
 					changes, err := e.Enroll(ctx, namespace)
@@ -140,6 +147,7 @@ The command is idempotent.`,
 	f.Bind(c.Flags())
 	c.Flags().StringSliceVar(&accounts, "accounts", nil, "grant only the Secrets of these accounts, each as ACCOUNTSET.USER or as the name of its Secret; replaces the previous list")
 	c.Flags().BoolVar(&add, "add", false, "keep the accounts that are already granted by name")
+	c.Flags().BoolVar(&existing, "existing", false, "bind all enrollments to the installed ServiceAccounts; with --add, keep the former ones for a rollback")
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before accounts lose their grant")
 	c.Flags().VarP(cli.Text{Value: &f.output, Check: cli.OneOf("yaml")}, "output", "o", "yaml: print the Roles and RoleBindings of --accounts")
 	return c
