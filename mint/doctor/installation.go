@@ -124,6 +124,8 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 			"both Cozystack and mintlog manage account Secrets in: %s. The admission policies deny Cozystack's writes there, so its upgrade stops", some(both)))
 	}
 	findings = append(findings, c.judgeWidened()...)
+	findings = append(findings, d.judgeOwnEnrollment(c)...)
+	findings = append(findings, d.judgeFormerServiceAccounts(c)...)
 	findings = append(findings, c.judgeCozystackUpgrade()...)
 	if len(never) > 0 {
 		findings = append(findings, warn("if they need accounts, run mintlog enroll NAMESPACE --accounts ACCOUNTS --add; HelmReleases need it without these flags", "applications of served kinds in namespaces that are not enrolled: %s", some(never)))

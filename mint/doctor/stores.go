@@ -36,7 +36,10 @@ type streamFacts struct {
 	limitation    string // of an old NATS server
 }
 
-func (d *Doctor) lookAtStream(ctx context.Context, _ *cluster) []Finding {
+func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
+	if d.Stream == nil && c.hasBuiltInStream() {
+		return []Finding{skipped("--nats was not given (docs/guides/install.md#connect-to-the-stream)")}
+	}
 	if d.Stream == nil {
 		return []Finding{skipped("--nats was not given (the stream of mintlog all is embedded and has no listener)")}
 	}

@@ -13,14 +13,16 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
 )
 
 // ErrLocked is returned by Open when another process, or another Stream of this one, holds the directory.
 var ErrLocked = errors.New("stream directory is in use")
 
-// embedded is a NATS server within the process that listens nowhere.
+// embedded is a NATS server within the process. It opens no port unless it has a Listener.
 type embedded struct {
 	options server.Options
+	login   nats.Option // of this process's connection; nil without a Listener
 	log     *slog.Logger
 	lock    *os.File
 
@@ -37,7 +39,7 @@ const startTimeout = 2 * time.Minute
 
 // startEmbedded starts a server on directory, which it holds alone until stop. maxStore bounds what its streams may
 // reserve and use together, in bytes.
-func startEmbedded(directory string, maxStore int64, log *slog.Logger) (*embedded, error) {
+func startEmbedded(directory string, maxStore int64, listener *Listener, log *slog.Logger) (*embedded, error) {
 	if err := os.MkdirAll(directory, 0o700); err != nil {
 		return nil, withOwnerAdvice(fmt.Errorf("create the stream directory: %w", err), directory)
 	}
@@ -56,6 +58,11 @@ func startEmbedded(directory string, maxStore int64, log *slog.Logger) (*embedde
 		JetStreamMaxMemory: 16 << 20, // nothing is kept in memory
 		MaxPayload:         maxPayload,
 	}}
+	if listener != nil {
+		if e.login, err = listener.configure(&e.options); err != nil {
+			return nil, errors.Join(err, e.stop())
+		}
+	}
 	if err := e.start(); err != nil {
 		return nil, errors.Join(err, e.stop())
 	}

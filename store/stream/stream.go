@@ -36,7 +36,7 @@ const (
 
 // Options say where the streams are.
 type Options struct {
-	URL             string // external NATS ("nats://…"); empty: embedded, listening nowhere
+	URL             string // external NATS ("nats://…"); empty: embedded
 	CredentialsFile string // external only, optional
 	NKeyFile        string // external only, optional: a file with an nkey's seed; answers then come to _INBOX.<public key> alone
 	Directory       string // of the embedded server's files; needed if URL is empty
@@ -54,6 +54,10 @@ type Options struct {
 	KeepLimits bool
 	// Domain is the JetStream domain of an external server that is reached through a leaf node.
 	Domain string
+	// CAFile has the only CAs that are trusted for an external server. It is read at each connection attempt.
+	CAFile string
+	// Listener lets other processes use the embedded server; nil: it opens no port.
+	Listener *Listener
 
 	Log        *slog.Logger          // nil: slog.Default()
 	Registerer prometheus.Registerer // nil: metrics are not registered
@@ -136,11 +140,14 @@ func (s *Stream) open(ctx context.Context) error {
 	if err := s.ensureAtStart(ctx); err != nil {
 		return s.withRequirement(err)
 	}
-	if s.embedded != nil {
+	if s.isPrivate() {
 		return s.redeliver(ctx)
 	}
 	return nil
 }
+
+// isPrivate reports whether no other process can use the server.
+func (s *Stream) isPrivate() bool { return s.embedded != nil && s.options.Listener == nil }
 
 func (s *Stream) connect() error {
 	options := []nats.Option{
@@ -157,12 +164,12 @@ func (s *Stream) connect() error {
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { s.complain(err) }),
 	}
 	if s.options.URL == "" {
-		e, err := startEmbedded(s.options.Directory, unlimitedStore, s.log)
+		e, err := startEmbedded(s.options.Directory, unlimitedStore, s.options.Listener, s.log)
 		if err != nil {
 			return err
 		}
 		s.embedded = e
-		options = append(options, nats.InProcessServer(e))
+		options = append(options, nats.InProcessServer(e), e.login)
 	} else if s.options.CredentialsFile != "" {
 		options = append(options, nats.UserCredentials(s.options.CredentialsFile))
 	} else if s.options.NKeyFile != "" {
@@ -171,6 +178,9 @@ func (s *Stream) connect() error {
 			return fmt.Errorf("read the nkey's seed in %s: %w", s.options.NKeyFile, err)
 		}
 		options = append(options, nkey, ownInbox)
+	}
+	if s.options.CAFile != "" {
+		options = append(options, nats.RootCAs(s.options.CAFile))
 	}
 	conn, err := nats.Connect(s.options.URL, options...)
 	if err != nil {

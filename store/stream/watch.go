@@ -80,7 +80,7 @@ func (s *Stream) check(ctx context.Context, consumer Consumer, last map[Consumer
 		delivered: info.Delivered.Consumer,
 		waiting:   info.NumPending > 0 && info.NumWaiting > 0 && info.NumAckPending < readings[consumer].inHand,
 	}
-	if consumer == ArchiverBatches && s.embedded == nil {
+	if consumer == ArchiverBatches && !s.isPrivate() {
 		if now.nextBatch, err = s.recordRequestedGaps(ctx, before.nextBatch); err != nil {
 			s.log.Warn("cannot record the archiver's gaps", "error", err)
 		}

@@ -27,7 +27,7 @@ func (f *streamGapsFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.stream.State, "state", connect.DefaultState, "state directory of a stopped mintlog all")
 	flags.TextVar(&f.level, "log-level", slog.LevelWarn, "debug, info, warn or error")
 	cli.DeprecateFlags(flags, "without it, gaps reads the mintlog-seals ConfigMap",
-		"nats", "nats-credentials", "nats-nkey-file", "nats-domain", "state", "log-level")
+		"nats", "nats-credentials", "nats-nkey-file", "nats-ca-file", "nats-domain", "state", "log-level")
 }
 
 // selected reports whether the command line names a stream.

@@ -19,7 +19,7 @@ import (
 
 // NATSFlags say where an external stream is, and as whom to use it.
 type NATSFlags struct {
-	URL, credentials, nkey, domain string
+	URL, credentials, nkey, domain, caFile string
 
 	replicas                uint
 	maxBytes, evidenceBytes uint64
@@ -30,11 +30,16 @@ func (f *NATSFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.URL, "nats", "", "URL of an external NATS with JetStream and sync_interval: always")
 	flags.Var(cli.Text{Value: &f.credentials, Check: cli.IsFile}, "nats-credentials", "credentials file for --nats")
 	flags.Var(cli.Text{Value: &f.nkey, Check: cli.IsFile}, "nats-nkey-file", "nkey seed file for --nats, instead of --nats-credentials")
+	flags.Var(cli.Text{Value: &f.caFile, Check: cli.IsFile}, "nats-ca-file", "PEM file with the only CAs to trust for --nats")
 	flags.Var(cli.Text{Value: &f.domain, Check: stream.CheckDomain}, "nats-domain", "JetStream domain, if --nats is a leaf node")
 }
 
 func (f *NATSFlags) bindSizes(flags *pflag.FlagSet) {
 	flags.UintVar(&f.replicas, "nats-replicas", 1, "number of stream replicas in an external cluster")
+	f.bindLimits(flags)
+}
+
+func (f *NATSFlags) bindLimits(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.maxBytes, "stream-max-bytes", stream.DefaultMaxBytes, "size limit of the events stream; when it is full, ingest waits")
 	flags.Uint64Var(&f.evidenceBytes, "evidence-max-bytes", stream.DefaultEvidenceBytes, "size limit of the evidence bucket; when it is full, later events no longer correct histories")
 }
@@ -50,6 +55,7 @@ func (f *NATSFlags) Validate() error {
 	return errors.Join(
 		cli.Unless(f.nkey == "" || f.credentials == "", "--nats-nkey-file and --nats-credentials are mutually exclusive"),
 		cli.Unless(f.URL != "" || f.domain == "", "--nats-domain requires --nats"),
+		cli.Unless(f.URL != "" || f.caFile == "", "--nats-ca-file requires --nats"),
 		cli.Unless(f.URL != "" || !f.Deprecated.existing, "--nats-existing requires --nats"),
 		cli.Unless(f.replicas <= 5, "--nats-replicas: must be at most 5"),
 	)
@@ -57,7 +63,7 @@ func (f *NATSFlags) Validate() error {
 
 func (f *NATSFlags) Options() stream.Options {
 	return stream.Options{
-		URL: f.URL, CredentialsFile: f.credentials, NKeyFile: f.nkey, Domain: f.domain, Existing: f.Deprecated.existing,
+		URL: f.URL, CredentialsFile: f.credentials, NKeyFile: f.nkey, CAFile: f.caFile, Domain: f.domain, Existing: f.Deprecated.existing,
 		Replicas: int(f.replicas), MaxBytes: int64(f.maxBytes), EvidenceBytes: int64(f.evidenceBytes),
 	}
 }
@@ -80,7 +86,8 @@ var (
 // StreamFlags say how large a stream is made, and where.
 type StreamFlags struct {
 	NATSFlags
-	State string // empty: nothing is embedded
+	State    string           // empty: nothing is embedded
+	Listener *stream.Listener // of the embedded server; nil: it opens no port
 }
 
 func (f *StreamFlags) Bind(flags *pflag.FlagSet) {
@@ -96,6 +103,13 @@ func (f *StreamFlags) BindState(flags *pflag.FlagSet) {
 	f.Deprecated.Bind(flags)
 }
 
+// BindEmbedded adds the flags of a command that uses no external stream.
+func (f *StreamFlags) BindEmbedded(flags *pflag.FlagSet) {
+	f.State = DefaultState
+	flags.Var(cli.Text{Value: &f.State, Check: cli.IsFolder}, "state", "directory for the embedded stream")
+	f.bindLimits(flags)
+}
+
 func (f *StreamFlags) Directory() string { return filepath.Join(f.State, "stream") }
 
 func (f *StreamFlags) EmbeddedExists() bool {
@@ -109,7 +123,7 @@ func (f *StreamFlags) Make(ctx context.Context, p Session) (*stream.Stream, erro
 	if f.URL != "" {
 		return p.openStream(ctx, "--nats", o)
 	}
-	o.Directory = f.Directory()
+	o.Directory, o.Listener = f.Directory(), f.Listener
 	s, err := p.openStream(ctx, "--state "+f.State, o)
 	if errors.Is(err, stream.ErrLocked) {
 		err = fmt.Errorf("%w; is mintlog all running?", err)

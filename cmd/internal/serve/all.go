@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -18,7 +17,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/connect"
 )
 
-var archiveDisabledMetric = prometheus.GaugeOpts{Name: "mintlog_archive_disabled", Help: "1 if mintlog all runs without VictoriaLogs; otherwise absent."}
+var archiveDisabledMetric = prometheus.GaugeOpts{Name: "mintlog_archive_disabled", Help: "1 if mintlog runs without VictoriaLogs; otherwise absent."}
 
 // allFlags are those of every part.
 type allFlags struct {
@@ -121,8 +120,7 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 	add(f.project.parts(p, s, &f.house, f.as("projector"), f.mint.deadline))
 	if f.archive.URL == "" {
 		p.Log.Info("archiving is disabled: --victorialogs is not set")
-		promauto.With(p.Registry).NewGauge(archiveDisabledMetric).Set(1)
-		add(unarchived(s), nil)
+		add(disableArchive(p, s), nil)
 	} else {
 		add(archiveParts(p, &f.archive, s, cmp.Or(f.keyFile, filepath.Join(f.where.State, "archive.key")), f.mint.deadline))
 	}

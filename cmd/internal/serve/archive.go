@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
@@ -73,6 +74,12 @@ func signingKey(p runtime, keyFile string) (ed25519.PrivateKey, error) {
 	public, private, err := ed25519.GenerateKey(nil)
 	p.Log.Warn("signing with a temporary key; set --key-file to keep one key across restarts", "publicKey", archive.EncodePublicKey(public))
 	return private, err
+}
+
+// disableArchive tells the alerts that no archiver is expected, and consumes in its place.
+func disableArchive(p runtime, s *stream.Stream) []part {
+	promauto.With(p.Registry).NewGauge(archiveDisabledMetric).Set(1)
+	return unarchived(s)
 }
 
 // unarchived takes out of the stream what it keeps for an archive that there is not: the stream would fill up, and stop.

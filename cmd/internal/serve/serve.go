@@ -16,7 +16,7 @@ func Commands() []*cobra.Command {
 	mint.Args = pointToPlugin
 	return []*cobra.Command{
 		allCommand(), mint, accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand(),
-		certificatesCommand(), signingKeyCommand(),
+		certificatesCommand(), signingKeyCommand(), streamServerCommand(), streamKeysCommand(),
 	}
 }
 

@@ -1,5 +1,5 @@
-# `all` runs every component in one pod with one ServiceAccount. `parts` runs each component separately and requires
-# `stream.url` and `victorialogs.url`. If empty, the mode is `parts` when `stream.url` is set and `all` otherwise.
+# `parts` runs each component separately, for production. `all` runs them in one pod with one ServiceAccount, for trials.
+# If empty, the mode is `parts` when `stream.url` is set and `all` otherwise.
 mode: ""
 # Deprecated: use `mode`.
 shape: ""
@@ -63,13 +63,13 @@ serviceAccounts:
   ingest: ingest
   # ServiceAccount of the archiver.
   archiver: archiver
-  # ServiceAccount of the stream manager.
+  # ServiceAccount of the stream manager and the built-in stream.
   streams: streams
   # ServiceAccount that replaces the six above in mode `all`.
   all: mintlog
   # ServiceAccount of the KMSSecret controller.
   kms: kms
-  # ServiceAccount of the Jobs that generate keys and certificates in a GitOps installation.
+  # ServiceAccount of the Jobs that generate keys and certificates.
   certificates: certificates
 
 # ValidatingAdmissionPolicies that enforce what RBAC cannot express.
@@ -131,13 +131,19 @@ tls:
   # For the source `existingSecret`: the PEM CA bundle that kube-apiserver trusts.
   caBundle: ""
 
-# The JetStream stream that holds audit events until they are projected and archived. Mode `all` embeds it.
+# The JetStream stream that holds audit events until they are projected and archived.
 stream:
-  # URL of an external NATS for mode `parts`, such as `tls://nats.nats:4222`.
+  # URL of an external NATS, such as `tls://nats.nats:4222`, instead of the built-in stream. Requires `victorialogs.url`.
   url: ""
+  # During a move to `url`, keep the projector and the archiver on the built-in stream.
+  drain: false
+  # Additional arguments for `mintlog stream-server`.
+  extraArgs: []
+  # Resources of the built-in stream in mode `parts`.
+  resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 1Gi}}
   # JetStream domain, if JetStream is reached through a leaf node.
   domain: ""
-  # Stream replicas. NATS must have at least this many servers.
+  # Stream replicas on an external NATS, which needs as many servers.
   replicas: 3
   # Maximum size of the event stream, in bytes.
   maxBytes: 1073741824
@@ -160,8 +166,7 @@ stream:
 
 # The archive.
 victorialogs:
-  # Base URL, such as `http://victoria-logs.monitoring:9428`. Optional in mode `all`; without it, only the last ten changes
-  # of each account are kept.
+  # Base URL, such as `http://victoria-logs.monitoring:9428`. Without it, only the last ten changes of each account are kept.
   url: ""
   # Base URL for inserts, such as `http://vlinsert.monitoring:9481`, if `url` serves only queries.
   insertUrl: ""
@@ -242,7 +247,7 @@ archiver:
   # Resources of the archiver.
   resources: {requests: {cpu: 20m, memory: 32Mi}, limits: {memory: 256Mi}}
 
-# The stream manager, which creates and maintains the streams on NATS in mode `parts`.
+# The stream manager, which maintains the streams on an external NATS.
 streams:
   # Number of pods.
   replicas: 2
@@ -251,19 +256,19 @@ streams:
   # Resources of the stream manager.
   resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 128Mi}}
 
-# The StatefulSet of mode `all`.
+# The StatefulSet, which in mode `parts` runs only the built-in stream.
 all:
   # `Parallel` lets a rollback replace a pod that never became ready. If empty, Helm uses `Parallel` for a new installation
   # and keeps the policy of an existing one. If you render without cluster access, set it explicitly.
   podManagementPolicy: ""
-  # User ID of the pod with `ingest.source: webhook`. `auto` keeps the user of an existing installation, which owns the
+  # User ID of the pod, unless it reads the audit log. `auto` keeps the user of an existing installation, which owns the
   # files on the volume, and is 65532 otherwise.
   runAsUser: auto
   # Additional arguments for `mintlog all`.
   extraArgs: []
-  # Resources of the pod.
+  # Resources of `mintlog all`.
   resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 1Gi}}
-  # The volume with the stream, the checkpoint and the signing key.
+  # The volume with the stream and, in mode `all`, the checkpoint and the signing key.
   storage:
     # Volume size. The default stream sizes need 6.1 GiB. To increase it, expand the claim `state-mintlog-0` first.
     size: 10Gi

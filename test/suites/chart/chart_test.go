@@ -120,7 +120,7 @@ func TestNoContainerCanGainOrWriteAnything(t *testing.T) {
 				assert.Equal(t, m.Name != "state", m.ReadOnly, "%s mounts %s", what, m.Name)
 			}
 			assert.Positive(t, c.Resources.Limits.Memory().Value(), what)
-			asksNothing := slices.Contains([]string{"mintlog-ingest", "mintlog-archiver", "mintlog-streams", "mintlog-page"}, w.name)
+			asksNothing := c.Name == "stream" || slices.Contains([]string{"mintlog-ingest", "mintlog-archiver", "mintlog-streams", "mintlog-page"}, w.name)
 			assert.Equal(t, !asksNothing, *w.pod.AutomountServiceAccountToken, "%s: who asks nothing of Kubernetes has no token", what)
 		}
 	}
@@ -158,6 +158,8 @@ func TestAPodIsServedByWhatIsMadeForIt(t *testing.T) {
 		want := []string{"mintlog-accounts", "mintlog-archiver", "mintlog-ingest", "mintlog-mint", "mintlog-projector", "mintlog-streams"}
 		if name == "default" || strings.HasPrefix(name, "small") {
 			want = []string{"mintlog"}
+		} else if name == "production" {
+			want = append([]string{"mintlog"}, want[:len(want)-1]...)
 		} else if name == "large" {
 			want = slices.Insert(want, 4, "mintlog-page")
 		}
@@ -210,7 +212,6 @@ func TestTheSchemaRefusesWrongValues(t *testing.T) {
 	f("large", "/mint", "mint.replica=2")
 	f("large", "/mint/replicas", "mint.replicas=0")
 	f("large", "/mint/retention", "mint.retention=30d")
-	f("large", "/stream/url", "stream.url=")
 	f("large", "/stream/url", "stream.url=http://nats:4222")
 	f("large", "/stream/nkeys/ingest", "stream.nkeys.ingest=Nats")
 	f("large", "streamer", "stream.nkeys.streamer=nats")

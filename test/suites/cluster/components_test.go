@@ -32,12 +32,15 @@ func TestSeparateComponents(t *testing.T) {
 }
 
 func TestGitOps(t *testing.T) {
-	for _, mode := range []string{"all", "parts"} {
+	for _, mode := range []string{"all", "parts", "external"} {
 		t.Run(mode, func(t *testing.T) {
 			i := newInstallation(t)
 			i.createTenantAndArchive(t)
 			i.addValues(t, i.codeBlocks(t, "guides/install-with-gitops.md", "Values", "yaml")[0][2])
-			if mode == "parts" {
+			switch mode {
+			case "parts":
+				i.addValues(t, "mode: parts")
+			case "external":
 				i.useNATS(t)
 			}
 			i.step(t, "first apply", func(t *testing.T) {
@@ -70,7 +73,7 @@ func (i *installation) useNATS(t *testing.T) {
 		Files: map[string]string{"/nats-server": "bin/nats-server", "/accounts.conf": accounts.Directory + "/accounts.conf"},
 		Text:  map[string]string{"/nats.conf": "jetstream { store_dir: /tmp, max_file_store: 10GB, sync_interval: always }\ninclude accounts.conf\n"},
 	})
-	i.do(t, "kubectl run nats --image localhost/nats:1 --port 4222 --expose; kubectl create namespace mintlog")
+	i.do(t, "kubectl run nats --image localhost/nats:1 --port 4222 --expose; kubectl create namespace mintlog --dry-run=client -o yaml | kubectl apply -f -")
 	values := "stream:\n  url: nats://nats.default:4222\n  replicas: 1\n  nkeys:\n"
 	for _, component := range []string{"streams", "mint", "ingest", "projector", "archiver"} {
 		i.do(t, fmt.Sprintf("kubectl create secret generic nats-%s --namespace mintlog --from-file nkey=%s", component, accounts.Seed(strings.ToUpper(component))))

@@ -111,13 +111,18 @@ func (i *installation) step(t *testing.T, name string, operation func(t *testing
 	if !t.Run(name, func(t *testing.T) {
 		operation(t)
 		i.mint(t)
-		archive := " --victorialogs " + i.do(t, "kubectl get service victoria-logs --namespace logs -o jsonpath='http://{.spec.clusterIP}:9428'")
+		archive := i.archiveFlag(t)
 		i.Eventually(t, fmt.Sprintf("who=$(mintlog who %s%s); echo \"$who\"; [ $(grep -c 'new password.*acting as jane' <<<$who) = %d ]", i.credential, archive, i.mints))
 		i.Eventually(t, "mintlog doctor"+archive+i.doctorFlags)
 		i.Eventually(t, "mintlog verify"+archive)
 	}) {
 		t.FailNow()
 	}
+}
+
+func (i *installation) archiveFlag(t *testing.T) string {
+	t.Helper()
+	return " --victorialogs " + i.do(t, "kubectl get service victoria-logs --namespace logs -o jsonpath='http://{.spec.clusterIP}:9428'")
 }
 
 // breakPod upgrades to an image that does not exist.

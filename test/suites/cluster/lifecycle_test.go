@@ -33,10 +33,9 @@ func TestSinglePodLifecycle(t *testing.T) {
 		i.do(t, upgrade)
 	})
 	i.step(t, "reinstallation under Pod Security", func(t *testing.T) {
-		const keys = "kubectl get configmap mintlog-seals --namespace mintlog -o jsonpath='{.data.public-keys}' | grep ."
-		before := i.Eventually(t, keys)
+		before := i.Eventually(t, publicKeys)
 		i.follow(t, "guides/install.md", "Uninstall")
-		require.Equal(t, before, i.do(t, keys))
+		require.Equal(t, before, i.do(t, publicKeys))
 
 		i.do(t, "kubectl label namespace mintlog pod-security.kubernetes.io/enforce=baseline; "+upgrade)
 		i.Eventually(t, "if mintlog doctor >~/doctor 2>&1; then exit 1; fi; cat ~/doctor; grep PodSecurity ~/doctor")

@@ -61,7 +61,15 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 
 {{/* True if the chart provides the Secret mintlog-archive-key. In mode "all" the key is on the volume. */}}
 {{- define "mintlog.providesSigningKey" -}}
-{{- if and (eq .Values.mode "parts") (not .Values.archiver.keySecret) }}yes{{ end }}
+{{- if and (eq .Values.mode "parts") .Values.victorialogs.url (not .Values.archiver.keySecret) }}yes{{ end }}
+{{- end -}}
+
+{{/* True if a Job fills that Secret: without cluster access, or while the volume may have the key of mode "all". */}}
+{{- define "mintlog.jobProvidesSigningKey" -}}
+{{- $hasKey := dig "data" "key" "" (lookup "v1" "Secret" .Release.Namespace "mintlog-archive-key") }}
+{{- $hasVolume := and (include "mintlog.hasBuiltInStream" .) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "state-mintlog-0") }}
+{{- $mayImport := and $hasVolume (not $hasKey) }}
+{{- if and (include "mintlog.providesSigningKey" .) (or $mayImport (not (include "mintlog.hasClusterAccess" .))) }}yes{{ end }}
 {{- end -}}
 
 {{/* The size for volumeClaimTemplates, which are immutable: an existing StatefulSet keeps its own, and the claim is expanded

@@ -170,8 +170,13 @@ spec:
 - --admission-policies={{ ternary "require" "warn" .Values.policies.enabled }}
 {{- end -}}
 
-{{/* Where the external stream is, and as whom to use it. (dict "root" $ "part" "ingest") */}}
+{{/* Where the stream is, and as whom to use it. (dict "root" $ "part" "ingest") */}}
 {{- define "mintlog.natsArguments" -}}
+{{- if include "mintlog.usesBuiltInStream" . -}}
+- --nats=tls://mintlog-stream.{{ .root.Release.Namespace }}.svc:4222
+- --nats-nkey-file=/etc/mintlog/nats/nkey
+- --nats-ca-file=/etc/mintlog/nats/ca.crt
+{{- else -}}
 - --nats={{ .root.Values.stream.url }}
 {{- if get .root.Values.stream.nkeys .part }}
 - --nats-nkey-file=/etc/mintlog/nats/nkey
@@ -180,6 +185,7 @@ spec:
 {{- end }}
 {{- with .root.Values.stream.domain }}
 - --nats-domain={{ . }}
+{{- end }}
 {{- end }}
 {{- end -}}
 
@@ -195,7 +201,7 @@ spec:
 {{- if has .part (list "mint" "all") }}
 - {name: tls, mountPath: /etc/mintlog/tls, readOnly: true}
 {{- end }}
-{{- if or (get .root.Values.stream.nkeys .part) (get .root.Values.stream.credentials .part) }}
+{{- if include "mintlog.natsVolume" . }}
 - {name: nats, mountPath: /etc/mintlog/nats, readOnly: true}
 {{- end }}
 {{- if or (eq .part "archiver") (and (eq .part "all") .root.Values.archiver.keySecret) }}
@@ -217,13 +223,9 @@ spec:
 - name: tls
   {{- include "mintlog.tlsVolume" (dict "root" .root "name" "mint") | nindent 2 }}
 {{- end }}
-{{- with get .root.Values.stream.nkeys .part }}
+{{- with include "mintlog.natsVolume" . }}
 - name: nats
-  secret: {secretName: {{ . }}, defaultMode: 0440, items: [{key: nkey, path: nkey}]}
-{{- end }}
-{{- with get .root.Values.stream.credentials .part }}
-- name: nats
-  secret: {secretName: {{ . }}, defaultMode: 0440, items: [{key: creds, path: creds}]}
+  {{ . }}
 {{- end }}
 {{- if or (eq .part "archiver") (and (eq .part "all") .root.Values.archiver.keySecret) }}
 - name: key

@@ -5,7 +5,7 @@
 {{ include "mintlog.houseArguments" .root }}
 {{ include "mintlog.apiArguments" .root }}
 - --shutdown-delay={{ .root.Values.mint.shutdownDelay }}
-{{- if or .root.Values.mint.readsGaps (ne .root.Values.mint.attribution "eventual") }}
+{{- if include "mintlog.mintReadsStream" .root }}
 {{ include "mintlog.natsArguments" . }}
 {{- end }}
 {{- end -}}

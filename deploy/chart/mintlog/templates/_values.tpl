@@ -11,6 +11,9 @@
 {{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts") (hasKey $values "hostNetwork")) }}
 {{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
 {{- end }}
+{{- if not (hasKey $values.stream "drain") }}
+{{- include "mintlog.addDefaults" (dict "values" $values.stream "defaults" $defaults.stream) }}
+{{- end }}
 {{- $_ := set $values "mode" (coalesce $values.mode $values.shape (empty $values.stream.url | ternary "all" "parts")) }}
 {{- if and $values.victorialogs.bearerTokenSecret $values.victorialogs.basicAuthSecret }}
 {{- fail "set only one of victorialogs.bearerTokenSecret and victorialogs.basicAuthSecret" }}
@@ -20,6 +23,16 @@
 {{- end }}
 {{- if and $values.hostNetwork (eq $values.mode "all") (eq $values.ingest.source "files") (eq (int $values.mint.port) 6443) }}
 {{- fail "with hostNetwork, mint.port must not be 6443 on a control-plane node, where kube-apiserver uses it" }}
+{{- end }}
+{{- $hasExternalKeys := concat (values ($values.stream.nkeys | default dict)) (values ($values.stream.credentials | default dict)) | compact }}
+{{- if and (eq $values.mode "parts") $hasExternalKeys (not $values.stream.url) }}
+{{- fail "stream.nkeys and stream.credentials require stream.url: the built-in stream generates its own keys" }}
+{{- end }}
+{{- if and $values.stream.drain (not $values.stream.url) }}
+{{- fail "stream.drain requires stream.url" }}
+{{- end }}
+{{- if and (include "mintlog.hasBuiltInStream" .) (has .Release.Namespace $values.enrolledNamespaces) }}
+{{- fail "enrolledNamespaces must not include mintlog's own namespace, where the mint server could then read every key of the stream: use enrolledAccounts" }}
 {{- end }}
 {{- range $part, $secret := $values.stream.credentials }}
 {{- if and $secret (get $values.stream.nkeys $part) }}

@@ -1,12 +1,9 @@
 {{- include "mintlog.values" . }}
-{{- if eq .Values.mode "all" }}
+{{- if or (eq .Values.mode "all") (include "mintlog.hasBuiltInStream" .) }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
-{{- $user := ternary .Values.ingest.files.runAsUser .Values.all.runAsUser $files }}
-{{- if eq (toString $user) "auto" }}
-{{- $user = dig "spec" "template" "spec" "securityContext" "runAsUser" 65532 $live }}
-{{- end }}
-{{- $part := dict "root" . "part" "all" "user" (int $user) "kubernetes" true }}
+{{- /* The selector is immutable, so the pod has the component label "all" also when it runs only the stream. */}}
+{{- $part := dict "root" . "part" "all" "user" (include "mintlog.stateUser" .) "kubernetes" true }}
 {{- /* The policy is immutable. Keeping an existing one lets Helm roll back to any earlier revision. */}}
 {{- $policy := .Values.all.podManagementPolicy }}
 {{- if and (not $policy) (include "mintlog.hasClusterAccess" .) }}
@@ -63,6 +60,9 @@ spec:
     metadata:
       {{- include "mintlog.podMetadata" $part | nindent 6 }}
     spec:
+      {{- if eq .Values.mode "parts" }}
+      {{- include "mintlog.streamPod" . | nindent 6 }}
+      {{- else }}
       {{- include "mintlog.pod" $part | nindent 6 }}
       {{- include "mintlog.placeAll" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
@@ -108,6 +108,7 @@ spec:
         {{- include "mintlog.webhookVolumes" . | nindent 8 }}
         {{- end }}
         {{- include "mintlog.volumes" $part | nindent 8 }}
+      {{- end }}
   volumeClaimTemplates:
     - metadata: {name: state}
       spec:

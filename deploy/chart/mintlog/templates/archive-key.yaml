@@ -12,7 +12,7 @@ metadata:
   annotations:
     {{- include "mintlog.keep" . | nindent 4 }}
 type: Opaque
-{{- if include "mintlog.hasClusterAccess" . }}
+{{- if not (include "mintlog.jobProvidesSigningKey" .) }}
 data:
   key: {{ dig "data" "key" (genPrivateKey "ed25519" | b64enc) $live }}
 {{- end }}

@@ -68,6 +68,32 @@ spec:
       ports: [{protocol: TCP, port: {{ $port }}}]
 {{- end }}
 {{- end }}
+{{- if include "mintlog.hasBuiltInStream" . }}
+{{- $clients := list }}
+{{- range list "mint" "ingest" "projector" "archiver" }}
+{{- if include "mintlog.usesBuiltInStream" (dict "root" $ "part" .) }}{{ $clients = append $clients . }}{{ end }}
+{{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: mintlog-built-in-stream
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "mintlog.labels" (dict "root" . "part" "network") | nindent 4 }}
+spec:
+  podSelector: {matchLabels: {{ include "mintlog.selector" (dict "root" . "part" "all") | fromYaml | toJson }}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{protocol: TCP, port: stream}]
+      {{- /* No selector matches a mint server in the node's network, so then only the keys restrict access. */}}
+      {{- if not (and .Values.hostNetwork (has "mint" $clients)) }}
+      from:
+        - podSelector:
+            matchLabels: {{ toJson $pods }}
+            matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: {{ toJson $clients }}}]
+      {{- end }}
+{{- end }}
 {{- with .Values.networkPolicies.stream }}
 {{- if .podLabels }}
 ---

@@ -5,7 +5,10 @@
 {{- $grace := dict "mint" 45 "accounts" 75 "projector" 45 "archiver" 45 "streams" 30 }}
 {{- /* Mint servers, projectors and archivers share the work; of the accounts roles one works, the one that holds the Lease
        mintlog-accounts; each of the streams' makers makes what is missing. */}}
-{{- range $name := list "mint" "accounts" "projector" "archiver" "streams" }}
+{{- $names := list "mint" "accounts" "projector" }}
+{{- if .Values.victorialogs.url }}{{ $names = append $names "archiver" }}{{ end }}
+{{- if .Values.stream.url }}{{ $names = append $names "streams" }}{{ end }}
+{{- range $name := $names }}
 {{- $asksKubernetes := has $name (list "mint" "accounts" "projector") }}
 {{- $serves := eq $name "mint" }}
 {{- $part := dict "root" $root "part" $name "user" 65532 "kubernetes" $asksKubernetes }}

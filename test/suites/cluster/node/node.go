@@ -125,6 +125,17 @@ func (n *Node) RestartAPIServer(t testing.TB, flags ...string) {
 	n.Eventually(t, "kubectl get --raw /readyz")
 }
 
+// StartSecondAPIServer starts another kube-apiserver on the same etcd, with its own audit log, and returns its URL. The
+// kubernetes Service does not lead to it, because both have the node's address.
+func (n *Node) StartSecondAPIServer(t testing.TB, auditLog string) string {
+	t.Helper()
+	const url = "https://10.244.0.1:6444"
+	n.Run(t, `mapfile -d '' command </proc/$(</run/kube-apiserver.pid)/cmdline
+		"${command[@]}" --secure-port=6444 --endpoint-reconciler-type=none --audit-log-path=`+auditLog+` >/var/log/kube-apiserver-2.log 2>&1 &`)
+	n.Eventually(t, "kubectl get --raw /readyz --server "+url)
+	return url
+}
+
 func missingRequirements(root string) []string {
 	var missing []string
 	if os.Geteuid() != 0 {

@@ -1,0 +1,83 @@
+package serve
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+type streamServerFlags struct {
+	storage                      connect.StreamFlags
+	address                      string
+	certFile, keyFile, usersFile string
+	noArchive                    bool
+}
+
+func streamServerCommand() *cobra.Command {
+	f := &streamServerFlags{address: ":4222"}
+	return running(&cobra.Command{
+		Use:   "stream-server",
+		Short: "Serve the embedded stream to the other components",
+		Long: `stream-server serves the stream of "mintlog all" over TLS, with the permissions
+of deploy/nats/accounts.conf.`,
+		Example: `  mintlog stream-server --tls-cert-file tls.crt --tls-private-key-file tls.key --users-file users.json`,
+	}, f.parts, f)
+}
+
+func (f *streamServerFlags) Bind(flags *pflag.FlagSet) {
+	f.storage.BindEmbedded(flags)
+	flags.Var(cli.Text{Value: &f.address, Check: cli.IsAddress}, "address", "address to listen on")
+	flags.Var(cli.Text{Value: &f.certFile, Check: cli.IsFile}, "tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
+	flags.Var(cli.Text{Value: &f.keyFile, Check: cli.IsFile}, "tls-private-key-file", "key of the serving certificate, PEM")
+	flags.Var(cli.Text{Value: &f.usersFile, Check: cli.IsFile}, "users-file", `public nkey of each user, as JSON such as {"ingest": "U…"}; read at startup`)
+	flags.BoolVar(&f.noArchive, "no-archive", false, "keep no events for an archiver")
+}
+
+func (f *streamServerFlags) Validate() error {
+	return errors.Join(
+		cli.Unless(f.address != "", "--address is required"),
+		cli.Unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are required"),
+		cli.Unless(f.usersFile != "", "--users-file is required"),
+	)
+}
+
+func (f *streamServerFlags) parts(ctx context.Context, p runtime) ([]part, error) {
+	if _, err := f.certificate(nil); err != nil {
+		return nil, fmt.Errorf("--tls-cert-file and --tls-private-key-file: %w", err)
+	}
+	users, err := os.ReadFile(f.usersFile)
+	if err != nil {
+		return nil, fmt.Errorf("--users-file: %w", err)
+	}
+	listener := &stream.Listener{Address: f.address, TLS: &tls.Config{MinVersion: tls.VersionTLS13, GetCertificate: f.certificate}}
+	if json.Unmarshal(users, &listener.Users) != nil || len(listener.Users) == 0 {
+		return nil, errors.New("--users-file: must be a JSON object that maps users to public nkeys")
+	}
+	f.storage.Listener = listener
+	s, err := f.storage.Make(ctx, p.Session)
+	if err != nil {
+		return nil, err
+	}
+	p.watchExpiry("stream", f.certFile, first)
+	p.Log.Info("serving the stream", "address", f.address)
+	if f.noArchive {
+		return disableArchive(p, s), nil
+	}
+	return []part{func(ctx context.Context) error { <-ctx.Done(); return nil }}, nil
+}
+
+// certificate reads the files at each handshake. Connections are few and long-lived.
+func (f *streamServerFlags) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	pair, err := tls.LoadX509KeyPair(f.certFile, f.keyFile)
+	return &pair, err
+}
