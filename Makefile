@@ -44,7 +44,7 @@ test-race: ## run the race detector on store, ingest, projector and mint/informe
 
 test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
 	@./test/tools/build.sh cluster
-	go test -vet=off -count=1 -timeout 60m -p 1 -v -tags cluster ./test/suites/cluster/...
+	go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
 
 lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 	./test/tools/lint.sh

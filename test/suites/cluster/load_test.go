@@ -20,7 +20,7 @@ import (
 // loadAccounts keeps each account below its limit of operations per minute.
 const loadAccounts = 50
 
-// A load mints as jane every 100 ms, through each kube-apiserver in turn. It never retries.
+// A load mints as jane at an interval, through each kube-apiserver in turn. It never retries.
 type load struct {
 	stop func()
 
@@ -29,7 +29,7 @@ type load struct {
 	failures []string
 }
 
-func (i *installation) startLoad(t *testing.T, apiServers ...string) *load {
+func (i *installation) startLoad(t *testing.T, interval time.Duration, apiServers ...string) *load {
 	t.Helper()
 	var users []string
 	for n := range loadAccounts {
@@ -54,7 +54,7 @@ func (i *installation) startLoad(t *testing.T, apiServers ...string) *load {
 	t.Cleanup(l.stop)
 	running.Go(func() {
 		var inFlight [loadAccounts]sync.Mutex // on a slow machine, two mints of one account would conflict
-		for n, ticks := 0, time.Tick(100*time.Millisecond); ctx.Err() == nil; n++ {
+		for n, ticks := 0, time.Tick(interval); ctx.Err() == nil; n++ {
 			account := n % loadAccounts
 			inFlight[account].Lock()
 			running.Go(func() {

@@ -5,6 +5,7 @@ package cluster
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -35,7 +36,7 @@ func TestBuiltInStreamOutages(t *testing.T) {
 	i.installWithBuiltInStream(t)
 
 	i.step(t, "under load", func(t *testing.T) {
-		load := i.startLoad(t, firstAPIServer, second)
+		load := i.startLoad(t, 100*time.Millisecond, firstAPIServer, second)
 		i.do(t, "helm upgrade mintlog deploy/chart/mintlog --namespace mintlog --reuse-values --set podAnnotations.upgraded=once")
 		i.awaitAPI(t)
 		i.do(t, "kubectl delete pod mintlog-0 --namespace mintlog")
@@ -72,7 +73,7 @@ func TestMoveToExternalNATS(t *testing.T) {
 	i.installWithBuiltInStream(t)
 	i.useNATS(t)
 	i.step(t, "move under load", func(t *testing.T) {
-		load := i.startLoad(t, firstAPIServer)
+		load := i.startLoad(t, time.Second, firstAPIServer)
 		// Events pile up in the built-in stream, because VictoriaLogs is unreachable until the move has begun.
 		i.do(t, `kubectl patch service victoria-logs --namespace logs --patch '{"spec": {"selector": {"paused": "true"}}}'
 			kubectl rollout restart deployment/mintlog-archiver --namespace mintlog

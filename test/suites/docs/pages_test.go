@@ -79,6 +79,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 			"make build release":       nil, // there is no registry; deploy/release tests the archive
 			"kubectl create namespace": nil, // test/suites/cluster installs
 			"kubectl patch crd":        nil, // test/suites/chart applies the patch to Cozystack's definition
+			"for key in nkey":          nil, // test/suites/cluster connects to the built-in stream
 			"mintlog enrolled":         nil, // test/suites/cluster uninstalls
 		}},
 		{"docs/guides/migrate-passwords.md", sandbox.ClusterAdmin, nil},
@@ -90,6 +91,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		}},
 		{"docs/guides/recover-from-a-loss.md", sandbox.ClusterAdmin, map[string]func(){
 			"kubectl debug node":  nil, // there is no kubelet; test/suites/ha loses the stream and reads the files again
+			"helm upgrade":        nil, // test/suites/cluster replaces a key
 			"mintlog gaps accept": nil, // projector/verify runs these blocks
 		}},
 		{"docs/explanation/security-model.md", sandbox.ClusterAdmin, nil},
