@@ -70,6 +70,7 @@ spec:
                 - --strict-pods
                 - --if-older=30d
                 - --address=orders-rw
+                - --database=orders # the login must have CONNECT on it
                 - --tls-ca=/ca/ca.crt
               volumeMounts: [{name: ca, mountPath: /ca}]
               resources:

@@ -413,7 +413,7 @@ func TestScheduleMatchesExample(t *testing.T) {
 	delete(w.source.Data, "uri")
 	w.addClient("Deployment", "orders", loginSpec)
 	w.adopt()
-	spelled := strings.NewReplacer("deploy/orders", "deployment/orders", "- --tls-ca", "- --database=app\n                - --tls-ca").Replace(string(example))
+	spelled := strings.NewReplacer("deploy/orders", "deployment/orders", "--database=orders", "--database=app").Replace(string(example))
 	for document := range strings.SplitSeq(spelled, "\n---\n") {
 		want := w.parse(document)
 		got := w.find(want.GetKind(), want.GetName())
