@@ -1,7 +1,5 @@
 package attribution
 
-import "github.com/mintlog/mintlog/internal/match"
-
 // evidence is what is known about a change beyond its own record. The Joiner, an Account and a reader each add facts to
 // it. Only decide turns them into an Effect.
 type evidence struct {
@@ -20,14 +18,19 @@ type evidence struct {
 	awaitsEvent  bool // the newest entry may be this request's, if the clocks differ
 	survived     bool // the account is the one that a deletion was for
 
-	match.Corroboration
+	Corroboration
 }
 
-func init() {
-	match.Corroborate = func(change any, found match.Corroboration) { change.(*Change).corroborate(found) }
+// A Corroboration is what a reader learns about a request by comparing its whole listing with the account's history and
+// with the coverage of its source.
+type Corroboration struct {
+	Listed     bool // an entry of the history is this request's
+	Attributed bool // that entry names a user
+	Uncovered  bool // the source may lack the request's commit
 }
 
-func (c *Change) corroborate(found match.Corroboration) {
+// Corroborate decides the Effect again, with what a reader has found out.
+func (c *Change) Corroborate(found Corroboration) {
 	c.evidence.Corroboration = found
 	c.decide()
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
-	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -273,7 +272,7 @@ func (c *Checker) conclude(r *Row) {
 	onlyReceived := r.Class.Outcome == attribution.Received // its final event is missing, so its commit may be too
 	beyondHistory := onlyReceived && c.Lookup != nil && !a.reaches(at)
 	attributed := r.Entry != nil && r.Entry.By != ""
-	match.Corroborate(r.Change, match.Corroboration{
+	r.Corroborate(attribution.Corroboration{
 		Listed: r.Entry != nil, Attributed: attributed,
 		Uncovered: beyondHistory || !isCovered,
 	})
