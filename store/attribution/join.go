@@ -115,14 +115,15 @@ func (c *Change) merge(related []*Change) {
 func (c *Change) absorb(other *Change) bool {
 	trusted := c.Signature == Signed && other.Signature != Signed
 	doubted := c.Signature != Signed && other.Signature == Signed
-	final, otherFinal := c.Event.Stage != event.RequestReceived, other.Event.Stage != event.RequestReceived
+	progress, otherProgress := match.ProgressOf(&c.Event), match.ProgressOf(&other.Event)
 	switch {
 	case trusted && ContradictsSigned(&c.Event, other.Event):
 		other.claimed, c.Contradicted = true, true
 	case !trusted && Contradicts(&c.Event, &other.Event):
 	case c.Event.User.Username != other.Event.User.Username:
-	case final != otherFinal:
-		other.claimed = final && (!doubted || c.Event.Eligible()) // an unsigned refusal must not hide a signed request
+	case progress != otherProgress:
+		hidesSigned := doubted && !c.Event.Eligible() // an unsigned refusal must not hide a signed request
+		other.claimed = progress > otherProgress && !hidesSigned
 	default:
 		other.claimed = !doubted
 	}

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -72,7 +73,7 @@ func EffectOf(e event.Event) attribution.Effect {
 	if isRead(e.Verb) {
 		e.RequestURI = "" // a read ignores dryRun
 	}
-	if e.Stage == ResponseStarted { // an open watch has its status already
+	if e.Stage == match.ResponseStarted { // an open watch has its status already
 		e.Stage = event.ResponseComplete
 	}
 	return attribution.NewChange(attribution.Record{Class: attribution.Class{Outcome: attribution.OutcomeOf(&e)}}).Effect

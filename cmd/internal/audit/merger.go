@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
-
-// ResponseStarted is the stage at which a watch or a connection is open.
-const ResponseStarted event.Stage = "ResponseStarted"
 
 // A Request is the latest stage of one request that a source has.
 type Request struct {
@@ -18,18 +16,14 @@ type Request struct {
 	Cluster string // empty unless the source names it
 }
 
-// Finished reports whether the event is the request's last. A failed authentication ends at ResponseStarted.
-func (r *Request) Finished() bool {
-	e := &r.Event
-	if e.Stage == ResponseStarted {
-		longRunning := e.Verb == "watch" || e.ObjectRef.Subresource == "exec" || e.ObjectRef.Subresource == "attach"
-		return !longRunning
-	}
-	return e.Stage != event.RequestReceived
-}
+// Finished reports whether the event is the request's last.
+func (r *Request) Finished() bool { return match.ProgressOf(&r.Event) == match.Finished }
 
 // A Merger takes events in any order, with duplicates, and reduces the stages and copies of a request to one event. It
 // keeps 12 bytes for each request that its collector wants. Final events that disagree are all passed on.
+//
+// match.ProgressOf decides which stage stands for a request, here and in attribution.Joiner. The Joiner compares the copies
+// of a stage itself, because it weighs their signatures and must hold whole events for that.
 type Merger struct {
 	collector Collector
 	seed      maphash.Seed

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -39,7 +40,7 @@ func TestMerger(t *testing.T) {
 		"a create has no name at first": {[]event.Event{like("create", "", "", event.RequestReceived), like("create", "", "db", event.ResponseComplete)}, 1},
 		"two creates with one audit ID": {[]event.Event{like("create", "", "a", event.ResponseComplete), like("create", "", "b", event.ResponseComplete)}, 2},
 		"two tokens with one audit ID":  {[]event.Event{like("create", "token", "a", event.RequestReceived), like("create", "token", "b", event.ResponseComplete)}, 2},
-		"the stages of an exec":         {[]event.Event{like("get", "exec", "web", event.RequestReceived), like("get", "exec", "web", ResponseStarted)}, 1},
+		"the stages of an exec":         {[]event.Event{like("get", "exec", "web", event.RequestReceived), like("get", "exec", "web", match.ResponseStarted)}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			counts := effectCounts{}
@@ -65,7 +66,7 @@ func TestUnfinishedRequestsLeaveMemoryAndStayExact(t *testing.T) {
 		for n := range 2 * requests { // each twice
 			e := watchAt(n % requests)
 			m.Add(auditlog.Received(e), "")
-			if e.Stage = ResponseStarted; n%3 == 0 {
+			if e.Stage = match.ResponseStarted; n%3 == 0 {
 				m.Add(e, "")
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -20,7 +21,7 @@ func TestLongRunningRequestsEndAtTheirFinalEvent(t *testing.T) {
 		t.Run(c.verb+" "+c.subresource, func(t *testing.T) {
 			var stages mergedStages
 			m := NewMerger(&stages)
-			for _, stage := range []event.Stage{event.RequestReceived, ResponseStarted, event.ResponseComplete} {
+			for _, stage := range []event.Stage{event.RequestReceived, match.ResponseStarted, event.ResponseComplete} {
 				e := watchAt(0)
 				e.Verb, e.ObjectRef.Subresource, e.Stage = c.verb, c.subresource, stage
 				m.Add(e, "")

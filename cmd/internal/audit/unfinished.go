@@ -9,6 +9,7 @@ import (
 
 	jsonv2 "github.com/go-json-experiment/json"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -24,7 +25,7 @@ type unfinished struct {
 }
 
 func (u *unfinished) add(request fingerprint, o *Request) {
-	if known := u.events[request]; known == nil || known.Event.Stage != ResponseStarted {
+	if known := u.events[request]; known == nil || match.ProgressOf(&known.Event) < match.Open {
 		u.events[request] = o
 	}
 	if len(u.events) > maxUnfinished && u.failure == nil {
@@ -61,7 +62,7 @@ func (u *unfinished) drain(handle func(*Request)) error {
 		defer os.Remove(u.file.Name())
 		defer u.file.Close()
 	}
-	for _, stage := range []event.Stage{ResponseStarted, event.RequestReceived} {
+	for _, stage := range []event.Stage{match.ResponseStarted, event.RequestReceived} {
 		for _, o := range u.events {
 			if o.Event.Stage == stage {
 				handle(o)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -79,7 +80,7 @@ func (c *Collector) Observe(e *event.Event) bool {
 
 // inRange also accepts a watch that began earlier and was still open.
 func (q *AccessQuery) inRange(e *event.Event) bool {
-	open := e.Verb == "watch" && (e.Stage == audit.ResponseStarted && audit.EffectOf(*e) == attribution.EffectDone && !timedOut(e, q.Start) || !e.StageTimestamp.Before(q.Start))
+	open := e.Verb == "watch" && (e.Stage == match.ResponseStarted && audit.EffectOf(*e) == attribution.EffectDone && !timedOut(e, q.Start) || !e.StageTimestamp.Before(q.Start))
 	return (open || !e.RequestReceivedTimestamp.Before(q.Start)) && (q.End.IsZero() || e.RequestReceivedTimestamp.Before(q.End))
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -62,7 +63,7 @@ func collect(q AccessQuery, events ...event.Event) (rows []string) {
 
 func TestOrderStagesAndDuplicatesDoNotChangeTheRows(t *testing.T) {
 	started := request(5, "sam", "watch", "", "")
-	started.Stage = audit.ResponseStarted
+	started.Stage = match.ResponseStarted
 	elsewhere := request(6, "system:node:a", "get", "db", "")
 	elsewhere.SourceIPs = []string{"198.51.100.7"}
 	var events []event.Event
