@@ -123,14 +123,19 @@ func (r *Record) TrustedKeys() []ed25519.PublicKey {
 	return slices.DeleteFunc(slices.Clone(r.Keys), func(key ed25519.PublicKey) bool { return contains(r.Revoked, key) })
 }
 
-// Watermarks returns what the probes prove about the time from from on.
-func (r *Record) Watermarks(ctx context.Context, archived *archive.Archive, from time.Time) (coverage.Watermarks, error) {
-	keys := r.TrustedKeys()
-	w, err := archived.Watermarks(ctx, from, func(key ed25519.PublicKey) bool { return contains(keys, key) })
-	if r.HasGaps { // the ConfigMap knows better than rows that anyone with access to VictoriaLogs can delete
-		w.RequiredFrom = r.Probing.RequiredFrom
+// Coverage returns what the record and the watermarks from from on say about the archive. It must come before the query for
+// events, because a watermark vouches only for what VictoriaLogs shows after it. A deadline of zero is the default.
+func (r *Record) Coverage(ctx context.Context, archived *archive.Archive, from, now time.Time, deadline time.Duration) (known coverage.Archive, err error) {
+	known = coverage.Archive{Now: now, Installed: r.Created, Gaps: r.Gaps, Patience: r.Probing.Patience(deadline)}
+	if len(r.Keys) == 0 && !r.HasGaps { // the ConfigMap was not read
+		return known, nil
 	}
-	return w, err
+	keys := r.TrustedKeys()
+	known.Watermarks, err = archived.Watermarks(ctx, from, func(key ed25519.PublicKey) bool { return contains(keys, key) })
+	if r.HasGaps { // the ConfigMap knows better than rows that anyone with access to VictoriaLogs can delete
+		known.Watermarks.RequiredFrom = r.Probing.RequiredFrom
+	}
+	return known, err
 }
 
 func contains(keys []ed25519.PublicKey, key ed25519.PublicKey) bool {

@@ -26,13 +26,11 @@ type proof struct {
 
 // readProof must come before the Secrets and the rows are read, so that they have all that the watermark vouches for.
 func readProof(ctx context.Context, o *Options, retention time.Duration) (p proof, err error) {
-	known := coverage.Archive{
-		Now: o.Now, Retention: retention, Installed: o.Record.Created, Gaps: o.Record.Gaps,
-		Patience: o.Record.Probing.Patience(o.Deadline),
-	}
-	if known.Watermarks, err = o.Record.Watermarks(ctx, o.Archive, time.Time{}); err != nil {
+	known, err := o.Record.Coverage(ctx, o.Archive, time.Time{}, o.Now, o.Deadline)
+	if err != nil {
 		return p, err
 	}
+	known.Retention = retention
 	known.Oldest = known.Watermarks.RequiredFrom // without a known retention, nothing shows that a hole has expired
 	p.holes, p.end = known.Unprobed()
 	p.holes = slices.DeleteFunc(p.holes, func(hole coverage.Span) bool { return !hole.Until.IsZero() && hole.Until.Before(o.Since) })

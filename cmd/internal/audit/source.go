@@ -1,6 +1,6 @@
 // Package audit is what the commands that answer questions share: the Source of requests and of their coverage, the
-// Account that the cluster shows, and the Merger of a request's stages. Packages logfile and live are the sources, and who,
-// exposure and verify ask the questions.
+// Account that the cluster shows, and the Merger of a request's stages. Packages logfile and live are the sources, and who
+// and exposure ask them. Package verify says why it needs more than a Source.
 //
 // Only live and verify may import Kubernetes, NATS or HTTP packages, because mintlog-audit is built from the others.
 package audit

@@ -56,18 +56,14 @@ func (s *Source) Coverage(ctx context.Context, q change.Query, now time.Time) (a
 
 func (s *Source) Await(ctx context.Context, at time.Time) { s.Record.Probing.Await(ctx, at) }
 
-// survey collects all that the coverage of any question rests on. It must come before the query for events, because a
-// watermark vouches only for what VictoriaLogs shows after it.
+// survey collects all that the coverage of any question rests on. It must come before the query for events.
 func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (known coverage.Archive, err error) {
-	known = coverage.Archive{Now: now, Installed: s.Record.Created, Gaps: s.Record.Gaps, Patience: s.Record.Probing.Patience(s.Deadline)}
 	from := q.Start
 	if !from.IsZero() {
 		from = from.Add(-attribution.CommitAfter)
 	}
-	if len(s.Record.Keys) > 0 || s.Record.HasGaps {
-		if known.Watermarks, err = s.Record.Watermarks(ctx, s.Archive, from); err != nil {
-			return known, err
-		}
+	if known, err = s.Record.Coverage(ctx, s.Archive, from, now, s.Deadline); err != nil {
+		return known, err
 	}
 	//lint:ignore SA1019 it is deprecated only for other modules
 	err = s.Archive.Survey(ctx, q, s.Record.Heads, &known)

@@ -1,5 +1,9 @@
 // Package verify is the command that checks the archive and the histories for tampering. It adds exports, the text report
 // and the exit status to projector/verify.
+//
+// It shares its coverage (seals.Record.Coverage) and its matching rule with the live audit.Source, but does not read through
+// that interface. A Source merges rows into requests, and a seal covers the raw rows. An audit.Account is what the mint server
+// shows, and the check needs the ledger and the history as they are stored on the Secret.
 package verify
 
 import (
