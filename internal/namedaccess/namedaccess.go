@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,7 +54,26 @@ func (g Grant) Names(secret string) bool {
 // Excludes reports whether the component has no access to the Secret.
 func (g Grant) Excludes(secret string) bool { return g.Exclusive && !g.Names(secret) }
 
-// Accounts is the inverse of accountsecret.Names.
+// SecretNames returns the sorted Secret names of accounts that are given as <accountset>.<user>. nameOf is
+// accountsecret.Name, which this package may not import.
+func SecretNames(accounts []string, nameOf func(set, user string) (string, error)) ([]string, error) {
+	if len(accounts) == 0 {
+		return nil, errors.New("must name at least one account; mintlog unenroll removes all access")
+	}
+	var names []string
+	for _, account := range accounts {
+		set, user, _ := strings.Cut(account, ".")
+		name, err := nameOf(set, user)
+		if err != nil {
+			return nil, fmt.Errorf(`%q must be ACCOUNTSET.USER in lower-case letters, digits and "-", such as orders.blue`, account)
+		}
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// Accounts is the inverse of SecretNames.
 func Accounts(secrets []string) []string {
 	accounts := make([]string, len(secrets))
 	for i, name := range secrets {

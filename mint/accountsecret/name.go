@@ -3,7 +3,6 @@ package accountsecret
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -66,22 +65,4 @@ func SplitCredential(credential string) (release, segment string, ok bool) {
 		return "", "", false
 	}
 	return credential[:dot], credential[dot+1:], true
-}
-
-// Names returns the sorted Secret names of accounts that are given as <accountset>.<user>.
-func Names(accounts []string) ([]string, error) {
-	if len(accounts) == 0 {
-		return nil, errors.New("must name at least one account; mintlog unenroll removes all access")
-	}
-	var names []string
-	for _, account := range accounts {
-		set, user, ok := SplitCredential(account)
-		name, err := Name(set, user)
-		if !ok || err != nil {
-			return nil, fmt.Errorf(`%q must be ACCOUNTSET.USER in lower-case letters, digits and "-", such as orders.blue`, account)
-		}
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return slices.Compact(names), nil
 }

@@ -16,7 +16,7 @@ import (
 // whyMissing explains why the cache has no Secret for a credential.
 func whyMissing(cluster *informers.Cluster, namespace, credential string) string {
 	grant, secret := cluster.NamedAccess(namespace), secretName(credential)
-	if _, err := accountsecret.Names([]string{credential}); err != nil || !grant.Exclusive {
+	if _, err := namedaccess.SecretNames([]string{credential}, accountsecret.Name); err != nil || !grant.Exclusive {
 		return "there is no such account"
 	}
 	if grant.Excludes(secret) {

@@ -113,7 +113,7 @@ func enrollAgain(e enrolment.Enrolment) string {
 	if !e.ByName {
 		return "mintlog enroll " + e.Namespace
 	}
-	if _, err := accountsecret.Names(namedaccess.Accounts(e.Secrets)); err != nil { // the Roles are missing, or were edited
+	if _, err := namedaccess.SecretNames(namedaccess.Accounts(e.Secrets), accountsecret.Name); err != nil { // the Roles are missing, or were edited
 		return "mintlog enroll " + e.Namespace + " --accounts ACCOUNTS, with all of its accounts"
 	}
 	return namedaccess.Command(e.Namespace, e.Secrets...)

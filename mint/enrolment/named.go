@@ -20,7 +20,7 @@ import (
 // EnrollAccounts grants access to exactly the Secrets of these accounts, each given as <accountset>.<user>. If the namespace
 // is enrolled as a whole, that access is removed once the new one is in effect.
 func (e *Enroller) EnrollAccounts(ctx context.Context, namespace string, accounts []string) ([]Change, error) {
-	secrets, err := accountsecret.Names(accounts)
+	secrets, err := namedaccess.SecretNames(accounts, accountsecret.Name)
 	if err != nil {
 		return nil, err
 	}

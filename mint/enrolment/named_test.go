@@ -92,7 +92,7 @@ func TestEnrollAccounts(t *testing.T) {
 			s.DryRun = random.IntN(3) == 0
 			require.NoError(s, s.grant(accounts...))
 			if !s.DryRun {
-				secrets, err := accountsecret.Names(accounts)
+				secrets, err := namedaccess.SecretNames(accounts, accountsecret.Name)
 				require.NoError(s, err)
 				want = s.byName(secrets...)
 			}

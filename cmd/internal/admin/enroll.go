@@ -109,7 +109,7 @@ The command is idempotent.`,
 			if !c.Flags().Changed("accounts") {
 				return cmp.Or(someNamespaces(c, namespaces), cli.Unless(!add && f.output == "", "--add and --output require --accounts"))
 			}
-			if _, err := accountsecret.Names(accounts); err != nil {
+			if _, err := namedaccess.SecretNames(accounts, accountsecret.Name); err != nil {
 				return fmt.Errorf("--accounts: %w", err)
 			}
 			return someNamespaces(c, namespaces)
@@ -154,7 +154,7 @@ The command is idempotent.`,
 }
 
 func printNamedAccess(out io.Writer, ids enrolment.Identities, namespace string, accounts []string) error {
-	secrets, err := accountsecret.Names(accounts)
+	secrets, err := namedaccess.SecretNames(accounts, accountsecret.Name)
 	if err != nil {
 		return err
 	}

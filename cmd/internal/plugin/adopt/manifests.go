@@ -63,7 +63,7 @@ func guarded(operations []operation) (all []operation) {
 }
 
 func (p *Plan) grantObjects() (objects []any, err error) {
-	secrets, err := accountsecret.Names(p.accounts)
+	secrets, err := namedaccess.SecretNames(p.accounts, accountsecret.Name)
 	if err != nil {
 		return nil, err
 	}
