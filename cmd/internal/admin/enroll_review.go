@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
@@ -169,21 +169,8 @@ func (r *accountsReview) present(ctx context.Context, in io.Reader, out io.Write
 	for _, warning := range r.warnings {
 		fmt.Fprintln(out, "warning:", printable.Escape(warning))
 	}
-	if !asks || !r.losesAccounts {
+	if !asks || !r.losesAccounts || cli.Confirm(ctx, in, out, "Remove their grant?") {
 		return nil
-	}
-	fmt.Fprint(out, "Remove their grant? [y/N] ")
-	answers := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(in).ReadString('\n')
-		answers <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case answer := <-answers:
-		if answer == "y" || answer == "yes" {
-			return nil
-		}
-	case <-ctx.Done():
 	}
 	return fmt.Errorf("not confirmed, nothing was changed in %s", r.namespace)
 }

@@ -1,13 +1,12 @@
 package plugin
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
@@ -150,19 +149,8 @@ func (c *client) ifOverdue(ctx context.Context, t terminal, a call, limit ageLim
 
 // confirm asks a question on the terminal, and gives up when the context ends.
 func confirm(ctx context.Context, t terminal, question string) error {
-	fmt.Fprintf(t.err, "%s [y/N] ", question)
-	answered := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(t.in).ReadString('\n') // the end of the input is no "yes"
-		answered <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case answer := <-answered:
-		if answer == "y" || answer == "yes" {
-			return nil
-		}
-	case <-ctx.Done():
-		fmt.Fprintln(t.err)
+	if cli.Confirm(ctx, t.in, t.err, question) {
+		return nil
 	}
 	return other("", "not confirmed, nothing was changed")
 }
