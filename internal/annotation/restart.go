@@ -2,8 +2,17 @@ package annotation
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
+
+// KeepsNoLogin lists the Secrets from which a pod keeps no login.
+const KeepsNoLogin = "mintlog.github.io/keeps-no-login"
+
+// Lists reports whether a value of KeepsNoLogin has a Secret.
+func Lists(value, secret string) bool {
+	return slices.ContainsFunc(strings.Split(value, ","), func(name string) bool { return strings.TrimSpace(name) == secret })
+}
 
 // RestartPrefix, followed by the name of a target Secret, is the annotation that a switch puts on pod templates.
 const RestartPrefix = "switch.mintlog.github.io/"

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
@@ -103,9 +104,7 @@ func (o Options) podOf(pod *corev1.Pod) planner.Pod {
 	if owner := ownerOf(pod); owner != (Workload{}) {
 		p.Owner, p.Restartable = owner.String(), owner.restartable()
 	}
-	for name := range strings.SplitSeq(pod.Annotations[planner.DeclarationKey], ",") {
-		p.Declared = p.Declared || strings.TrimSpace(name) == o.Secret
-	}
+	p.Declared = annotation.Lists(pod.Annotations[annotation.KeepsNoLogin], o.Secret)
 	rejected := false
 	for _, c := range pod.Status.Conditions {
 		if c.Type != corev1.PodScheduled {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
@@ -20,7 +21,7 @@ func observedPod(t *testing.T, text string) planner.Pod {
 
 func TestDeclaration(t *testing.T) {
 	for secrets, want := range map[string]bool{"db": true, "cache, db": true, "reports-db": false, "db2,cache": false, "true": false, "": false} {
-		pod := observedPod(t, fmt.Sprintf("metadata: {annotations: {%s: %q}}", planner.DeclarationKey, secrets))
+		pod := observedPod(t, fmt.Sprintf("metadata: {annotations: {%s: %q}}", annotation.KeepsNoLogin, secrets))
 		assert.Equal(t, want, pod.Declared, secrets)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/mintlog/mintlog/internal/annotation"
 )
 
 // podSpecPaths has every built-in kind that contains a pod spec.
@@ -114,8 +116,8 @@ func (c client) reads(secret string) bool {
 // keepsNoLogin reports whether the pods have the annotation for which switch ignores them.
 func (c client) keepsNoLogin(secret string) bool {
 	path := strings.TrimSuffix(podSpecPaths[c.GetKind()], "spec") + "metadata/annotations"
-	declared := text(c.object, append(strings.Split(path, "/")[1:], "mintlog.github.io/keeps-no-login")...)
-	return slices.Contains(strings.Split(strings.ReplaceAll(declared, " ", ""), ","), secret)
+	declared := text(c.object, append(strings.Split(path, "/")[1:], annotation.KeepsNoLogin)...)
+	return annotation.Lists(declared, secret)
 }
 
 func describe(o *object) string { return strings.ToLower(o.GetKind()) + "/" + o.GetName() }

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// DeclarationKey is the pod annotation that lists the Secrets from which the pod keeps no login.
-const DeclarationKey = "mintlog.github.io/keeps-no-login"
+	"github.com/mintlog/mintlog/internal/annotation"
+)
 
 func (s *situation) findClient(match func(*Pod) bool) *Pod {
 	for i := range s.Pods {
@@ -206,7 +205,7 @@ func (s *situation) wouldLose(p *Pod, l *Login) *Problem {
 		problem, remedy = &Problem{Cause: Invalid, Restart: p.Owner}, "add it to the workloads to restart"
 	}
 	problem.Text = fmt.Sprintf("%s reads secret/%s and would lose its login when %s is revoked: %s; if it keeps no login, annotate it with %s=%[2]s",
-		p, s.Secret, l.Credential, remedy, DeclarationKey)
+		p, s.Secret, l.Credential, remedy, annotation.KeepsNoLogin)
 	return problem
 }
 
