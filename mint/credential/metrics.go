@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -33,7 +32,7 @@ type account struct {
 	origin                 string
 	findings, attributions []string
 	changed                time.Time
-	age                    client.Age
+	age                    passwordAge
 	findingTypes, user     string
 	operation              string // that changed the password last
 	until                  time.Time
@@ -106,7 +105,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 // summarize counts a view. What is pending in it will not be for ever, and what is unattributed may expire at any time, or
 // come to lie in a gap.
 func summarize(view *v1alpha1.Credential, now time.Time, deadline time.Duration) account {
-	a := account{origin: view.Status.Password.Origin, age: client.AgeOf(view), until: now.AddDate(1, 0, 0)}
+	a := account{origin: view.Status.Password.Origin, age: ageOf(view), until: now.AddDate(1, 0, 0)}
 	if len(view.Status.Findings) > 0 {
 		a.findingTypes = findingTypes(view)
 	}

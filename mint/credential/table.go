@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/store/history"
 )
 
@@ -66,7 +65,7 @@ func engineState(c *v1alpha1.Credential) string {
 }
 
 func (s *Storage) lastChange(c *v1alpha1.Credential) string {
-	return s.age(client.AgeOf(c).Changed)
+	return s.age(ageOf(c).Changed)
 }
 
 const unknown = "<unknown>"

@@ -15,7 +15,6 @@ import (
 	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
-	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -146,7 +145,7 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 
 // setAge publishes the password's age for clients that are not written in Go.
 func setAge(c *v1alpha1.Credential) {
-	age := client.AgeOf(c)
+	age := ageOf(c)
 	if c.Status.Password.Age = age.State; !age.Changed.IsZero() {
 		c.Status.Password.ChangedAt = new(metav1.NewMicroTime(age.Changed))
 	}

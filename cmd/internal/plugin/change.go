@@ -130,8 +130,8 @@ func (c *client) ifOverdue(ctx context.Context, t terminal, a call, limit ageLim
 		return nil, err
 	}
 	name, password := printable.Name(a.credential), current.Status.Password
-	switch known := api.AgeOf(&current); {
-	case known.Overdue(t.now(), limit.Duration):
+	switch known := ageOf(&current); {
+	case known.overdue(t.now(), limit.Duration):
 		return api.Unchanged(&current), nil
 	case known.State == v1alpha1.AgeUnknown:
 		err := fmt.Errorf("the age of the password of %s is unknown", a.credential)

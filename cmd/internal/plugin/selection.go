@@ -48,7 +48,7 @@ var sortKeys = []string{"age", "name", "user"}
 
 // holders returns the user who set the current password, or the candidates if it was written directly.
 func holders(c *v1alpha1.Credential) []v1alpha1.Writer {
-	if h := c.Status.History; len(h) > 0 && h[0].By != "" && !api.AgeOf(c).Overwritten {
+	if h := c.Status.History; len(h) > 0 && h[0].By != "" && !api.Overwritten(c) {
 		return []v1alpha1.Writer{{By: h[0].By, ImpersonatedBy: h[0].ImpersonatedBy}}
 	}
 	return c.Status.Writers
@@ -63,7 +63,7 @@ func (s *selection) compare(a, b *v1alpha1.Credential) int {
 	order := 0
 	switch s.sortBy {
 	case "age":
-		x, y := api.AgeOf(a), api.AgeOf(b)
+		x, y := ageOf(a), ageOf(b)
 		states := []string{v1alpha1.AgeUnknown, v1alpha1.AgeKnown, v1alpha1.AgeNone}
 		order = cmp.Or(slices.Index(states, x.State)-slices.Index(states, y.State), x.Changed.Compare(y.Changed))
 	case "user":
@@ -106,8 +106,8 @@ func (s *selection) apply(t terminal, pages []page, table bool) ([]page, []*v1al
 			if json.Unmarshal(entry, into) != nil || c.Name == "" {
 				return nil, nil, other("", "the server's response has an entry that is not a credential")
 			}
-			switch age, users := api.AgeOf(c), holders(c); {
-			case s.olderThan.text != "" && !age.MayBeOverdue(t.now(), s.olderThan.Duration):
+			switch age, users := ageOf(c), holders(c); {
+			case s.olderThan.text != "" && !age.mayBeOverdue(t.now(), s.olderThan.Duration):
 			case s.by == "" || slices.ContainsFunc(users, s.isUser):
 				selected, raw[c] = append(selected, c), entry
 			case len(users) == 0 && age.State != v1alpha1.AgeNone:
@@ -130,7 +130,7 @@ func (s *selection) apply(t terminal, pages []page, table bool) ([]page, []*v1al
 
 // passwordAge formats an age that is known.
 func passwordAge(c *v1alpha1.Credential, none string, format func(changed time.Time) string) string {
-	switch a := api.AgeOf(c); a.State {
+	switch a := ageOf(c); a.State {
 	case v1alpha1.AgeKnown:
 		return format(a.Changed)
 	case v1alpha1.AgeNone:
@@ -153,14 +153,14 @@ func printCSV(out io.Writer, credentials []*v1alpha1.Credential, header bool, no
 		rows = append(rows, csvColumns)
 	}
 	for _, c := range credentials {
-		a, changed, newest, holder := api.AgeOf(c), "", v1alpha1.Operation{}, v1alpha1.Writer{}
+		a, changed, newest, holder := ageOf(c), "", v1alpha1.Operation{}, v1alpha1.Writer{}
 		if !a.Changed.IsZero() {
 			changed = exact(a.Changed)
 		}
 		if len(c.Status.History) > 0 {
 			newest = c.Status.History[0]
 		}
-		if a.Overwritten { // that operation did not set this password
+		if api.Overwritten(c) { // that operation did not set this password
 			newest.Attribution = ""
 		}
 		if users := holders(c); len(users) == 1 {

@@ -32,6 +32,7 @@ func overwritten(name string, days int) v1alpha1.Credential {
 	c := aged(name, "Minted", 200, "jane")
 	c.Status.Findings, c.Status.Writers = []v1alpha1.Finding{{Type: "OutOfBand"}}, []v1alpha1.Writer{{By: "eve", ImpersonatedBy: "root"}}
 	c.Status.DirectWrites = []v1alpha1.DirectWrite{{At: at(time.Duration(days) * 24 * time.Hour), By: "eve", ImpersonatedBy: "root"}}
+	c.Status.Password.Age, c.Status.Password.ChangedAt = v1alpha1.AgeUnknown, &c.Status.DirectWrites[0].At
 	return c
 }
 
