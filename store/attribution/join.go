@@ -76,7 +76,8 @@ func (j *Joiner) endSecond() {
 			continue
 		}
 		key := keyOf(&c.Event)
-		if j.related[key] = slices.DeleteFunc(j.related[key], func(other *Change) bool { return other == c }); len(j.related[key]) == 0 {
+		j.related[key] = slices.DeleteFunc(j.related[key], func(other *Change) bool { return other == c })
+		if len(j.related[key]) == 0 {
 			delete(j.related, key)
 		}
 	}

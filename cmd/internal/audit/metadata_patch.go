@@ -22,16 +22,19 @@ func MarkMetadataPatch(e *event.Event, text []byte) {
 }
 
 // patchesOnlyMetadata takes a merge patch, an applied object or a JSON patch.
-func patchesOnlyMetadata(body []byte) (only bool) {
+func patchesOnlyMetadata(body []byte) bool {
+	parts := 0
 	for name := range jsonscan.Members(body) {
-		if only = slices.Contains([]string{"metadata", "apiVersion", "kind"}, string(name)); !only {
+		if !slices.Contains([]string{"metadata", "apiVersion", "kind"}, string(name)) {
 			return false
 		}
+		parts++
 	}
 	for operation := range jsonscan.Elements(body) {
-		if only = strings.HasPrefix(jsonscan.Text(operation, "path"), "/metadata/"); !only {
+		if !strings.HasPrefix(jsonscan.Text(operation, "path"), "/metadata/") {
 			return false
 		}
+		parts++
 	}
-	return only
+	return parts > 0
 }

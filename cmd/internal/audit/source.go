@@ -67,10 +67,11 @@ type Coverage struct {
 
 // EndNote says where an answer about the time before until ends, or that nothing proves it. It may be empty.
 func (c Coverage) EndNote(until, now time.Time) string {
+	asksBeyondEnd := until.IsZero() || until.After(c.End)
 	switch {
 	case c.Unproven:
 		return coverage.UnprovenNote
-	case !c.End.IsZero() && (until.IsZero() || until.After(c.End)):
+	case !c.End.IsZero() && asksBeyondEnd:
 		return "The answer ends at " + cli.When(c.End, now) + ", with the newest probe. Later events may still be in transit."
 	case until.After(now):
 		return "The answer ends at the present."

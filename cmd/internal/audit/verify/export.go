@@ -25,7 +25,8 @@ func Export(path string, stdin io.Reader, cluster string, o archive.VerifyOption
 	}, o)
 	report := historyverify.ForExport(verdict)
 	report.Unproven = o.Until.IsZero() || slices.ContainsFunc(verdict.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonUnprovenEnd })
-	if report.Export = true; !report.Unproven {
+	report.Export = true
+	if !report.Unproven {
 		report.Until = o.Until.UTC()
 	}
 	return report, err
