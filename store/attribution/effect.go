@@ -32,6 +32,7 @@ type Corroboration struct {
 // Corroborate decides the Effect again, with what a reader has found out.
 func (c *Change) Corroborate(found Corroboration) {
 	c.evidence.Corroboration = found
+	c.evidence.named = false // an entry can fit several requests, and only the reader has seen them all
 	c.decide()
 }
 

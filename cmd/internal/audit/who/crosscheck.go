@@ -186,11 +186,11 @@ func (c *Checker) release(after time.Time) error {
 
 // find links an entry with its row, or adds a row for it.
 func (c *Checker) find(a *account, entry *audit.Entry) {
-	if r := a.resolve(entry); r != nil {
+	cause, explained := c.Coverage.Explain(entry.At, entry.At)
+	if r := a.resolve(entry, !explained); r != nil {
 		r.Entry = entry
 		return
 	}
-	cause, explained := c.Coverage.Explain(entry.At, entry.At)
 	if entry.Skewed && !explained { // its row may be at any time, also outside the range
 		return
 	}
@@ -210,24 +210,6 @@ func (c *Checker) find(a *account, entry *audit.Entry) {
 	case !explained:
 		c.Coverage.Exclude(span)
 	}
-}
-
-// resolve returns the row of an entry, or nil, and removes both from later comparisons.
-func (a *account) resolve(entry *audit.Entry) (r *Row) {
-	entries, events := make([]coverage.Entry, len(a.unresolved)), make([]event.Event, len(a.rows))
-	for i := range entries {
-		entries[i] = a.unresolved[i].Entry
-	}
-	for i := range events {
-		events[i] = a.rows[i].Event
-	}
-	index := slices.Index(a.unresolved, entry)
-	if match := coverage.Match(entries, events)[index]; match >= 0 {
-		r = a.rows[match]
-		a.rows = slices.Delete(a.rows, match, match+1)
-	}
-	a.unresolved = slices.Delete(a.unresolved, index, index+1)
-	return r
 }
 
 func (c *Checker) rowOf(h *audit.Account, entry *audit.Entry) *Row {

@@ -1,0 +1,58 @@
+package who
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+)
+
+// resolve returns the row of an entry, or nil, and removes both from later comparisons.
+//
+// A history has no audit IDs, so any request of the entry's user at about that time fits it. The rows that the log shows
+// as stored are therefore paired first. Another row takes an entry's name only if no other request can be the entry's.
+func (a *account) resolve(entry *audit.Entry, isCovered bool) *Row {
+	paired := map[*audit.Entry]*Row{}
+	a.pair(paired, (*Row).isStored)
+	a.pair(paired, func(r *Row) bool { return !r.isStored() })
+	r := paired[entry]
+	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
+	if r == nil {
+		return nil
+	}
+	isRival := func(other *Row) bool {
+		return !slices.Contains(slices.Collect(maps.Values(paired)), other) && match.Entry(entry.Entry).Admits(&other.Event)
+	}
+	takesName := entry.By != "" && !r.isStored()
+	isOnlyCandidate := isCovered && !slices.ContainsFunc(a.rows, isRival)
+	if takesName && !isOnlyCandidate {
+		return nil
+	}
+	a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
+	return r
+}
+
+// pair adds rows of one kind to the entries that have none yet.
+func (a *account) pair(paired map[*audit.Entry]*Row, isOfKind func(*Row) bool) {
+	unpaired := slices.DeleteFunc(slices.Clone(a.unresolved), func(entry *audit.Entry) bool { return paired[entry] != nil })
+	rows := slices.DeleteFunc(slices.Clone(a.rows), func(r *Row) bool { return !isOfKind(r) })
+	entries, events := make([]coverage.Entry, len(unpaired)), make([]event.Event, len(rows))
+	for i := range entries {
+		entries[i] = unpaired[i].Entry
+	}
+	for i := range events {
+		events[i] = rows[i].Event
+	}
+	for i, index := range coverage.Match(entries, events) {
+		if index >= 0 {
+			paired[unpaired[i]] = rows[index]
+		}
+	}
+}
+
+// isStored reports whether the log has a 2xx response or a commit for the row.
+func (r *Row) isStored() bool { return r.Class.Outcome == attribution.Succeeded || r.Commit != nil }

@@ -1,0 +1,101 @@
+package who
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+)
+
+// A retriedMint is one user's series of requests, of which some were committed.
+type retriedMint struct {
+	events    []event.Event
+	history   []audit.Entry
+	committed []string // audit IDs
+	missing   []coverage.Span
+}
+
+func drawRetriedMint(r *rand.Rand) (m retriedMint) {
+	m.history = []audit.Entry{{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}}
+	rowsWereRemoved := r.IntN(4) == 0
+	if rowsWereRemoved {
+		m.missing = []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}}
+	}
+	for at := 100; at < 102+r.IntN(4); at++ {
+		isCommitted := r.IntN(3) == 0
+		request, delay := mint(at, 503), r.IntN(4)
+		if isCommitted && r.IntN(3) == 0 {
+			request = mint(at, 201)
+		}
+		write := auditlog.Commit(request, time.Duration(delay)*time.Second)
+		logged := []event.Event{request}
+		switch r.IntN(4) {
+		case 0: // the commit timed out, whether or not etcd stored it
+			write.ResponseStatus.Code = 504
+			logged = append(logged, write)
+		case 1: // kube-apiserver dropped its event
+		default:
+			if isCommitted {
+				logged = append(logged, write)
+			}
+		}
+		if !rowsWereRemoved || r.IntN(2) == 0 {
+			m.events = append(m.events, logged...)
+		}
+		if isCommitted {
+			e := entry(int64(len(m.history)+1), at+delay, "jane")
+			e.Succeeded = request.Outcome() == event.Succeeded
+			m.history, m.committed = append([]audit.Entry{e}, m.history...), append(m.committed, request.AuditID)
+		}
+	}
+	return m
+}
+
+func (m retriedMint) rows(t *testing.T) (rows []*Row) {
+	h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: m.history}
+	account := &attribution.Account{Created: start}
+	for _, e := range m.history {
+		account.Operations = append(account.Operations, attribution.Operation{Operation: e.Operation, At: e.At, By: e.By, ResponseUnknown: !e.Succeeded})
+	}
+	checker := NewChecker(CheckOptions{
+		Now: second(3600), Coverage: &coverage.Coverage{Missing: m.missing}, Listed: []*audit.Account{h}, Lookup: func(string, string) *audit.Account { return h },
+	}, func(r *Row) error { rows = append(rows, r); return nil })
+	join := attribution.JoinOptions{Now: second(3600), Account: func(*event.Event) *attribution.Account { return account }}
+	require.NoError(t, archive.ChangesOf(m.events, archive.Query{}, archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}, checker.Add))
+	require.NoError(t, checker.Flush())
+	return rows
+}
+
+// Each operation is Done exactly once, and a request that was not committed is neither Done nor, if it was, Failed.
+func TestPairingOfRetriedMints(t *testing.T) {
+	for seed := range uint64(3000) {
+		m := drawRetriedMint(rand.New(rand.NewPCG(seed, 0)))
+		done, listing := 0, fmt.Sprint("seed ", seed, ", committed ", m.committed)
+		rows := m.rows(t)
+		for _, r := range rows {
+			listing += "\n" + describe(r) + " " + r.Event.AuditID
+		}
+		for _, r := range rows {
+			isCommitted := r.HistoryOnly || slices.Contains(m.committed, r.Event.AuditID)
+			switch r.Effect {
+			case attribution.EffectDone:
+				done++
+				require.True(t, isCommitted, listing)
+			case attribution.EffectFailed:
+				require.False(t, isCommitted, listing)
+			}
+		}
+		require.Equal(t, len(m.committed), done, listing)
+	}
+}
