@@ -423,6 +423,24 @@ func TestContestedEntryWithoutAName(t *testing.T) {
 	})
 }
 
+func TestHistoryWithoutItsConflict(t *testing.T) {
+	written := func(ago time.Duration, by string) func(*world) {
+		return func(w *world) {
+			events := w.projectedMint(0)
+			rival := auditlog.At(events[2], events[2].RequestReceivedTimestamp.Add(time.Millisecond))
+			rival.User.Username, rival.ImpersonatedUser, rival.ResponseStatus = "root", &event.User{Username: "jane"}, &event.ResponseStatus{Code: 503}
+			w.archive(append(events, auditlog.Received(rival), rival), write(1, projectorUser))
+			w.shown.Entries[0].By = by
+			w.secret.ManagedFields = []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: time.Now().Add(2*time.Hour - ago)}}}
+		}
+	}
+	checkCauses(t, []causeCase{
+		{"the projector has just written it", "Inconclusive account:Pending", written(time.Second, "jane")},
+		{"it has stayed so", "Tampered account:differs", written(5*time.Minute, "jane")},
+		{"it has just got another name", "Tampered account:differs", written(time.Second, "ivan")},
+	})
+}
+
 func TestUnsignedRowsDecideNothing(t *testing.T) {
 	otherKey := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	invented := []event.Event{auditlog.Mint(hoursLater(2), 77)}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -170,6 +171,10 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	if c.isWritten(recent) && slices.Equal(c.shown.Entries, different.Rebuilt.Entries) && slices.Equal(c.shown.Findings, different.Rebuilt.Findings) {
 		return archive.ReasonPending
 	}
+	// A projector that was restarted, or gets the log a second time, can write before it has a rival's final event.
+	if c.isWritten(recent) && c.rebuild(c.withoutRivals(events), c.options.oldest) == nil {
+		return archive.ReasonPending
+	}
 	if reason := c.explainSurplus(different.Rebuilt); reason != "" {
 		return reason
 	}
@@ -215,6 +220,17 @@ func (c *comparison) withoutContested(events []event.Event, lastWrite time.Time)
 		}
 	}
 	return events
+}
+
+// withoutRivals leaves out the requests that fit a named entry, and were sent by another user than the history says.
+func (c *comparison) withoutRivals(events []event.Event) []event.Event {
+	return slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool {
+		return slices.ContainsFunc(c.ledger.Entries, func(entry ledger.Entry) bool {
+			shown := c.attributed(entry)
+			isOtherSender := shown.By != "" && e.User.Username != cmp.Or(shown.ImpersonatedBy, shown.By)
+			return isOtherSender && match.Relate(c.ledger, entry, e) != match.Unrelated
+		})
+	})
 }
 
 // projectorGapOf returns the open gap in which the projector may have lost an event, or nil.
