@@ -34,7 +34,7 @@ func (v *Verdict) missing(format string, values ...any) {
 
 // Check holds a record against what mintlog promises.
 func Check(r Record) Verdict {
-	var v Verdict
+	v := Verdict{Wrong: slices.Clone(r.Violations)}
 	for _, a := range r.Answers {
 		may := slices.Contains(allowed, a.Caller)
 		switch {
@@ -44,23 +44,18 @@ func Check(r Record) Verdict {
 			v.wrong("%s was answered %d, and may do it: %s", a.Caller, a.Code, a.Said)
 		}
 	}
-	asked := make([]map[string][]Answer, len(r.Accounts))
-	for i := range asked {
-		asked[i] = map[string][]Answer{}
-	}
-	for _, a := range r.Answers {
-		asked[a.Account][a.AuditID] = append(asked[a.Account][a.AuditID], a)
-	}
 	for number := range r.Accounts {
-		c := check{Verdict: &v, record: &r, number: number, Account: &r.Accounts[number], asked: asked[number]}
+		c := r.check(number, &v)
 		c.acknowledged()
 		for i := range c.Versions {
 			c.version(&c.Versions[i])
 		}
 		c.view()
+		c.archiveNames()
 		c.archive()
 		c.panel()
 		c.changeRows()
+		c.conclusionsFromAbsence()
 	}
 	return v
 }
@@ -80,6 +75,27 @@ type check struct {
 	record *Record
 	number int
 	asked  map[string][]Answer // by audit id
+}
+
+func (r *Record) check(account int, v *Verdict) *check {
+	c := &check{Verdict: v, record: r, number: account, Account: &r.Accounts[account], asked: map[string][]Answer{}}
+	for _, a := range r.Answers {
+		if a.Account == account {
+			c.asked[a.AuditID] = append(c.asked[a.AuditID], a)
+		}
+	}
+	return c
+}
+
+// entries returns each operation that any version of the ledger has had, by ID.
+func (c *check) entries() map[string]ledger.Entry {
+	entries := map[string]ledger.Entry{}
+	for _, v := range c.Versions {
+		for _, entry := range v.Ledger.Entries {
+			entries[entry.ID] = entry
+		}
+	}
+	return entries
 }
 
 func (c *check) of(entry ledger.Entry) string {
@@ -267,27 +283,35 @@ func (c *check) logged(askers []Answer) bool {
 	return len(askers) > 0 && !slices.ContainsFunc(askers, func(a Answer) bool { return c.record.lost(a.Server, a) })
 }
 
-// lost reports whether a kube-apiserver may not have logged what it did for a request.
+// lost reports whether mintlog may never get what a kube-apiserver did for a request.
 func (r *Record) lost(server int, a Answer) bool {
-	return slices.ContainsFunc(r.Faults, func(f Suffered) bool {
+	return r.dropped(server, a) || slices.ContainsFunc(r.Faults, func(f Suffered) bool {
 		if a.Began.After(f.Ended.Add(endLost)) {
 			return false
 		}
-		switch {
-		case f.Kind == kill && f.Of == apiserver(server), f.Kind == fill && f.Of == "log" && server == 0:
-			return a.Ended.After(f.Began.Add(-endLost))
-		case f.Kind == lose, f.Kind == reinstall:
+		switch f.Kind {
+		case changePolicy:
+			return f.server() == server && !f.Unlogged.from.IsZero() && f.Unlogged.touches(a)
+		case lose, reinstall:
 			return a.Ended.After(f.Began.Add(-unread))
-		case f.Kind == loseAndReplay: // the replay recovers everything that VictoriaLogs has
+		case loseAndReplay: // the replay recovers everything that VictoriaLogs has
 			return a.Ended.After(f.Began.Add(-unread)) && r.erased(a)
 		}
 		return false
 	})
 }
 
+// dropped reports whether a kube-apiserver may have failed to log a request, for too short a time for a probe to notice.
+func (r *Record) dropped(server int, a Answer) bool {
+	return slices.ContainsFunc(r.Faults, func(f Suffered) bool {
+		drops := f.Kind == kill && f.Of == apiserver(server) || f.Kind == fill && f.Of == "log" && server == 0
+		return drops && a.Ended.After(f.Began.Add(-endLost)) && !a.Began.After(f.Ended.Add(endLost))
+	})
+}
+
 func apiserver(number int) string { return fmt.Sprint("kube-apiserver-", number) }
 
-// archive: it has each operation under the right name, and none that the ledger has not.
+// archive: it has each operation under the right name, unless a fault has removed that.
 func (c *check) archive() {
 	book := c.Versions[len(c.Versions)-1].Ledger
 	for _, entry := range book.Entries {
@@ -304,13 +328,9 @@ func (c *check) archive() {
 				c.missing("%s: an unsigned row names %q", c.of(entry), e.User.Username)
 				continue
 			}
-			knows := c.knows(askers, e)
-			if effect == attribution.EffectDone && !knows && !c.wasCommitted(entry.Operation, e) {
-				c.wrong("%s: the archive has it by %q, acting as %q, and it was %s", c.of(entry), e.User.Username, e.EffectiveUser(), names(askers))
-			}
 			// Where mintlog was killed while it wrote, no answer proves anything.
 			// If the commit, which goes through kube-apiserver 0, was not logged either, the archive alone takes it for failed.
-			if knows {
+			if c.knows(askers, e) {
 				unproven := effect == attribution.EffectUnknown || effect == attribution.EffectFailed && c.record.lost(0, askers[0])
 				known = known || effect == attribution.EffectDone || unproven && !askers[0].done()
 			}
@@ -319,16 +339,6 @@ func (c *check) archive() {
 			c.missing("%s: the archive does not know who did it", c.of(entry))
 		}
 	}
-}
-
-// wasCommitted reports whether any version of the ledger has the operation of an event. After a Secret is restored, an
-// audit ID that it no longer has can be committed a second time.
-func (c *check) wasCommitted(operation ledger.Operation, e event.Event) bool {
-	return slices.ContainsFunc(c.Versions, func(v Version) bool {
-		return slices.ContainsFunc(v.Ledger.Entries, func(entry ledger.Entry) bool {
-			return entry.AuditID == e.AuditID && entry.Operation == operation && c.knows(c.askers(entry), e)
-		})
-	})
 }
 
 // knows reports whether an event names one of the askers. At its reception a request names who logged in alone.

@@ -42,13 +42,7 @@ func (c *check) panel() {
 
 func (c *check) panelBounds() (least, most map[panelClaim]int) {
 	least, most = map[panelClaim]int{}, map[panelClaim]int{}
-	entries := map[string]ledger.Entry{}
-	for _, v := range c.Versions {
-		for _, entry := range v.Ledger.Entries {
-			entries[entry.ID] = entry
-		}
-	}
-	for _, entry := range entries {
+	for _, entry := range c.entries() {
 		askers := c.askers(entry)
 		if !c.logged(askers) || c.erased(entry) { // LogsQL cannot check a commit's digest, so another request can inherit it
 			for _, rival := range c.asked[entry.AuditID] {

@@ -37,6 +37,26 @@ func (c *check) changeRows() {
 	}
 }
 
+// conclusionsFromAbsence requires that no change row calls a committed operation failed, or an intrusion. Only an event that
+// kube-apiserver dropped between two probes excuses that, because mintlog can detect every other loss.
+func (c *check) conclusionsFromAbsence() {
+	for _, entry := range c.entries() {
+		askers := c.askers(entry)
+		commitDropped := slices.ContainsFunc(askers, func(a Answer) bool { return c.record.dropped(0, a) })
+		requestDropped := slices.ContainsFunc(askers, func(a Answer) bool { return c.record.dropped(a.Server, a) })
+		hasRival := len(c.asked[entry.AuditID]) > 1 // which may well have failed
+		for _, row := range c.Rows {
+			switch {
+			case len(askers) == 0, row["audit_id"] != entry.AuditID:
+			case row["effect"] == string(attribution.EffectFailed) && !hasRival && !commitDropped:
+				c.missing("%s: a change row calls it failed", c.of(entry))
+			case strings.Contains(row["_msg"], attribution.Intrusion) && !requestDropped:
+				c.missing("%s: a change row calls it an intrusion, and it was %s", c.of(entry), names(askers))
+			}
+		}
+	}
+}
+
 func (c *check) ledgerHas(row map[string]string) bool {
 	return slices.ContainsFunc(c.Versions, func(v Version) bool {
 		return slices.ContainsFunc(v.Ledger.Entries, func(entry ledger.Entry) bool {

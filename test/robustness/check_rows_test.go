@@ -32,3 +32,33 @@ func TestCheckChangeRows(t *testing.T) {
 		assert.Equal(t, want == "", found == "", found)
 	}
 }
+
+func TestConclusionsFromAbsence(t *testing.T) {
+	failed, intrusion := map[string]string{"effect": "Failed"}, map[string]string{"effect": "Done", "_msg": attribution.Intrusion}
+	for _, c := range []struct {
+		name     string
+		row      map[string]string
+		fault    Fault
+		problems int
+	}{
+		{"perhaps", map[string]string{"effect": string(attribution.EffectUnknown)}, Fault{Kind: restoreArchive}, 0},
+		{"failed after a restore", failed, Fault{Kind: restoreArchive}, 1},
+		{"an intrusion after a restore", intrusion, Fault{Kind: restoreArchive}, 1},
+		{"failed under another policy", failed, Fault{Kind: changePolicy, Of: apiserver(0)}, 1},
+		{"an intrusion under another policy", intrusion, Fault{Kind: changePolicy, Of: apiserver(0)}, 1},
+		{"failed with a dropped commit", failed, Fault{Kind: kill, Of: apiserver(0)}, 0},
+		{"an intrusion with a dropped request", intrusion, Fault{Kind: fill, Of: "log"}, 0},
+		{"an intrusion while the other server was killed", intrusion, Fault{Kind: kill, Of: apiserver(1)}, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := settled(t, byJane)
+			mint := r.Answers[0]
+			c.row["audit_id"] = mint.AuditID
+			r.Accounts[0].Rows = []map[string]string{c.row}
+			r.Faults = []Suffered{{Fault: c.fault, Began: mint.Began, Ended: mint.Ended, Unlogged: span{from: mint.Began}, Erased: map[string]bool{mint.AuditID: true}}}
+			var v Verdict
+			r.check(0, &v).conclusionsFromAbsence()
+			assert.Len(t, v.Missing, c.problems)
+		})
+	}
+}

@@ -115,6 +115,13 @@ func TestTheCheckerFinds(t *testing.T) {
 		"an archive that names another": {func(r *Record, a *Account, last *Version) {
 			a.Changes[1].Event.User.Username = sandbox.Olga
 		}, `the archive has it by "olga"`},
+		"an archive that names another where a restore erased the request": {func(r *Record, a *Account, last *Version) {
+			a.Changes[1].Event.User.Username = sandbox.Ivan
+			r.Faults = []Suffered{{Fault: Fault{Kind: restoreArchive}, Erased: map[string]bool{r.Answers[1].AuditID: true}}}
+		}, `the archive has it by "ivan"`},
+		"what a fault's own procedure saw": {func(r *Record, a *Account, last *Version) {
+			r.Violations = []string{"closed the gap"}
+		}, "closed the gap"},
 		"an entry that nobody asked for": {func(r *Record, a *Account, last *Version) {
 			r.Answers = r.Answers[:2]
 		}, "nobody asked for it"},

@@ -53,7 +53,7 @@ func (v *Verdict) accountFor(credential string, a Answer, out whoOutput, destroy
 		}
 	}
 	// A span that lasts until now reports a delay, and the change is still expected.
-	inSpan := slices.ContainsFunc(out.spans, func(s span) bool { return !s.until.IsZero() && (s.contains(a.Began) || s.contains(a.Ended)) })
+	inSpan := slices.ContainsFunc(out.spans, func(s span) bool { return !s.until.IsZero() && s.touches(a) })
 	switch {
 	case history != nil && history.Who != "" && (Caller{history.Who, history.ActingAs}).Effective() != a.Caller.Effective():
 		problem(v.wrong, "is attributed to "+history.Who+" by who")
@@ -70,13 +70,6 @@ func (v *Verdict) accountFor(credential string, a Answer, out whoOutput, destroy
 	default:
 		problem(v.missing, "is neither in who's output nor in a span that it reports as not covered")
 	}
-}
-
-// erased reports whether emptying or restoring VictoriaLogs can have removed rows of a request.
-func (r *Record) erased(a Answer) bool {
-	return slices.ContainsFunc(r.Faults, func(f Suffered) bool {
-		return a.Began.Before(f.DataReplaced) && (f.Kind == empty || a.Ended.After(f.Began.Add(-unread)))
-	})
 }
 
 const (
@@ -96,7 +89,7 @@ func unexplainedSpans(spans []span, faults []Suffered, kept time.Time) (lines []
 			loss.from = time.Time{}
 		case f.Kind == restoreArchive: // only the day of a lost batch is known
 			loss.from = loss.from.Truncate(day).Add(-spanLead)
-		case f.Kind == loseAndReplay, f.Kind == fill && f.Of == "log", f.Kind == kill && strings.HasPrefix(f.Of, "kube-apiserver"):
+		case f.Kind == loseAndReplay, f.Kind == changePolicy, f.Kind == fill && f.Of == "log", f.Kind == kill && strings.HasPrefix(f.Of, "kube-apiserver"):
 		default:
 			continue
 		}

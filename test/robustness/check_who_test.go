@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
@@ -25,10 +26,14 @@ func TestCheckWho(t *testing.T) {
 		silent      = "neither in who's output nor in a span"
 	)
 	wholeDay := notCovered("2026-03-10T00:00:00Z", "2026-03-10T23:00:00Z")
-	restored := func(backup, restore time.Time) []Suffered {
-		return []Suffered{{Fault: Fault{Kind: restoreArchive}, Began: backup, DataReplaced: restore, Ended: clock(13, 0)}}
+	restored := func(erased string) []Suffered {
+		return []Suffered{{Fault: Fault{Kind: restoreArchive}, Began: clock(12, 5), DataReplaced: clock(12, 6), Ended: clock(13, 0), Erased: map[string]bool{erased: true}}}
 	}
-	lost := restored(clock(11, 59), clock(12, 1))
+	lost := restored("a")
+	policy := func(server int, unlogged span) []Suffered {
+		return []Suffered{{Fault: Fault{Kind: changePolicy, Of: apiserver(server)}, Began: clock(11, 0), Ended: clock(13, 0), Unlogged: unlogged}}
+	}
+	silenced := []Suffered{{Fault: Fault{Kind: silence, Of: apiserver(0)}, Began: clock(11, 0), Ended: clock(13, 0)}}
 	for _, c := range []struct {
 		name, rows, notes string
 		faults            []Suffered
@@ -43,8 +48,13 @@ func TestCheckWho(t *testing.T) {
 		{name: "lost before the span", notes: notCovered("2026-03-10T12:00:01Z", "2026-03-10T13:00:00Z"), faults: lost, problem: silent},
 		{name: "lost in a span without an end", notes: notCovered("start", "now"), faults: lost, problem: silent},
 		{name: "in a span but never lost", notes: wholeDay, problem: unexplained},
-		{name: "in a span but also in the backup", notes: wholeDay, faults: restored(clock(12, 5), clock(12, 6)), problem: unexplained},
-		{name: "in a span but made after the restore", notes: wholeDay, faults: restored(clock(11, 58), clock(11, 59)), problem: unexplained},
+		{name: "in a span but also in the backup", notes: wholeDay, faults: restored("b"), problem: unexplained},
+		{name: "not logged and in a span", notes: wholeDay, faults: policy(0, span{from: clock(11, 59)}), count: whoCount{NotCovered: 1}},
+		{name: "not logged without a span", faults: policy(0, span{from: clock(11, 59)}), problem: silent},
+		{name: "in a span but logged by the other server", notes: wholeDay, faults: policy(1, span{from: clock(11, 59)}), problem: unexplained},
+		{name: "in a span but logged before the policy changed", notes: wholeDay, faults: policy(0, span{}), problem: unexplained},
+		{name: "in a span but logged again", notes: wholeDay, faults: policy(0, span{from: clock(11, 0), until: clock(11, 59)}), problem: unexplained},
+		{name: "in a span but only read late", notes: wholeDay, faults: silenced, problem: unexplained},
 		{name: "only in the history but never lost", rows: fromHistory, problem: unexplained},
 		{name: "listed without the impersonated user", rows: strings.Replace(archived, "jane", "", 1), problem: unexplained},
 		{name: "called failed", rows: strings.Replace(archived, "Done", "Failed", 1), notes: wholeDay, faults: lost, problem: "called failed"},
@@ -66,7 +76,7 @@ func TestCheckWho(t *testing.T) {
 }
 
 func TestParseWhoRejectsUnusableSpans(t *testing.T) {
-	for _, line := range []string{"Not covered: start to now: cannot read the ConfigMap.", notCovered("12:00", "now"), notCovered("start", "later"), "Not covered: yesterday"} {
+	for _, line := range []string{"Not covered: start to now: cannot read the ConfigMap.", notCovered("12:00", "now"), notCovered("start", "later"), "Not covered: yesterday", coverage.UnprovenNote} {
 		_, err := parseWho("", line)
 		assert.Error(t, err, line)
 	}

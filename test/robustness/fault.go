@@ -31,6 +31,9 @@ const (
 	restoreArchive = "restore from backup" // VictoriaLogs, from a backup that is so old
 	loseAndReplay  = "lose and replay"     // the events that have waited so long for the projector
 
+	silence      = "silence ingest"      // about the log of one kube-apiserver
+	changePolicy = "change audit policy" // of one kube-apiserver
+
 	forge     = "forge"   // rows about the first account
 	rekey     = "new key" // for the archiver
 	reinstall = "reinstall"
@@ -38,16 +41,16 @@ const (
 
 // suffer does a fault to its end, and remembers it. What it leaves down is started by tend. Most faults may fail because of
 // another, but a recovery procedure must succeed.
-func (h *house) suffer(ctx context.Context, f Suffered) error {
-	h.record(func() { h.faults = append(h.faults, &f) })
-	err := h.do(ctx, &f)
+func (h *house) suffer(ctx context.Context, f *Suffered) error {
+	h.record(func() { h.faults = append(h.faults, f) })
+	err := h.do(ctx, f)
 	h.record(func() { f.Ended = time.Now() })
 	if f.Kind == kill || f.Kind == reinstall {
 		ctx, cancel := context.WithTimeout(ctx, clientPatience)
 		defer cancel()
 		_ = h.LayAPI(ctx) // else the kube-apiservers take the mint server for gone for up to half a minute
 	}
-	if err != nil && slices.Contains([]string{empty, lose, shorten, restoreArchive, loseAndReplay}, f.Kind) {
+	if err != nil && slices.Contains([]string{empty, lose, shorten, restoreArchive, loseAndReplay, silence, changePolicy}, f.Kind) {
 		return fmt.Errorf("%s: %w", f.Fault, err)
 	}
 	return nil
@@ -61,6 +64,11 @@ func (h *house) record(change func()) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	change()
+}
+
+// violated notes a broken promise that only a fault's own procedure can see. It fails the fault's run.
+func (h *house) violated(f *Suffered, format string, values ...any) {
+	h.record(func() { f.Violations = append(f.Violations, f.String()+": "+fmt.Sprintf(format, values...)) })
 }
 
 // since returns the faults of all runs that can have an effect after a time. One that is still in progress ends now: a
@@ -91,19 +99,23 @@ func (h *house) do(ctx context.Context, f *Suffered) error {
 		return err
 	case rotate:
 		for range rotations * (1 << 20) / padding {
-			h.Pad(ctx, int(f.Of[len(f.Of)-1]-'0'), padding)
+			h.Pad(ctx, f.server(), padding)
 		}
 		return nil
 	case restore:
 		return h.restore(ctx, f.Credential+event.AccountSecretSuffix, f.For)
 	case empty:
-		return h.replaceArchive(ctx, f)
+		return h.replaceArchive(ctx, f, archiveBackup{})
 	case restoreArchive:
 		return h.restoreArchive(ctx, f)
 	case shorten:
 		return h.shortenRetention(ctx)
 	case loseAndReplay:
-		return h.loseAndReplay(ctx, f.For)
+		return h.loseAndReplay(ctx, f)
+	case silence:
+		return h.silenceIngest(ctx, f)
+	case changePolicy:
+		return h.changePolicy(ctx, f)
 	case forge:
 		return h.forge(ctx, f.Credential)
 	case rekey:

@@ -41,11 +41,16 @@ type house struct {
 	past         []Answer   // backdated changes, oldest first
 	streamChange sync.Mutex // held from the loss of events in the stream to the end of their replay
 
+	auditChange sync.Mutex // held while ingest is silenced or the audit policy is changed
+
 	// archiveChange is held from the loss of rows in VictoriaLogs until that is accepted. It guards the fields below.
 	archiveChange           sync.Mutex
 	retainedDays            int
 	wasReplaced, wasEmptied bool // the data of VictoriaLogs
 }
+
+// deadlineFlag shortens the waits for change rows and probes.
+const deadlineFlag = "--attribution-deadline=20s"
 
 // open starts everything. It has to run privately.
 func open(ctx context.Context) (*house, error) {
@@ -84,7 +89,12 @@ func (h *house) furnish(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if h.nats, err = h.RunParts(ctx, h.linked(), "--own-user="+attribution.NamespacePrefix(sandbox.Namespace)+"mint", "--attribution-deadline=20s"); err != nil {
+	if h.nats, err = h.RunParts(ctx, h.linked(), "--own-user="+attribution.NamespacePrefix(sandbox.Namespace)+"mint", deadlineFlag); err != nil {
+		return err
+	}
+	projector := h.Process("project")
+	projector.AddArguments(append(h.ProbeArguments(), deadlineFlag)...)
+	if err := projector.Restart(ctx); err != nil {
 		return err
 	}
 	if h.watched, err = watch(ctx, h.EtcdURL()); err != nil {
@@ -144,7 +154,7 @@ func (h *house) alone(p *process.Process, do func() error) error {
 
 // look adds to a record what is to be seen of its accounts now.
 func (h *house) look(ctx context.Context, r *Record) error {
-	r.Faults = h.since(r.Began)
+	defer func() { r.Faults = h.since(r.Began) }() // with those that hit during the reads
 	secrets := h.Kubernetes(sandbox.ClusterAdmin, 1).CoreV1().Secrets(sandbox.TenantAcme)
 	for i := range r.Accounts {
 		a := &r.Accounts[i]

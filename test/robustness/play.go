@@ -42,14 +42,18 @@ func (h *house) play(ctx context.Context, name string, s Schedule) (*Record, err
 			r.Answers[i] = h.ask(ctx, credentials[request.Account], request)
 		})
 	}
-	failures := make([]error, len(s.Faults))
+	suffered, failures := make([]Suffered, len(s.Faults)), make([]error, len(s.Faults))
 	for i, fault := range s.Faults {
 		all.Go(func() {
 			time.Sleep(time.Until(r.Began.Add(fault.At)))
-			failures[i] = h.suffer(ctx, Suffered{Fault: fault, Credential: credentials[0], Began: time.Now()})
+			suffered[i] = Suffered{Fault: fault, Credential: credentials[0], Began: time.Now()}
+			failures[i] = h.suffer(ctx, &suffered[i])
 		})
 	}
 	all.Wait()
+	for _, f := range suffered {
+		r.Answers, r.Violations = append(r.Answers, f.Answers...), append(r.Violations, f.Violations...)
+	}
 	return r, errors.Join(append(failures, ctx.Err())...)
 }
 

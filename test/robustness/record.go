@@ -17,6 +17,8 @@ type Record struct {
 	Answers  []Answer
 	Faults   []Suffered // of this run, and of others since it began
 	Accounts []Account
+	// Violations were seen by this run's faults while they were in progress.
+	Violations []string
 }
 
 // An Answer is a request with what came back. It holds a password: nobody prints it.
@@ -33,8 +35,12 @@ type Answer struct {
 type Suffered struct {
 	Fault
 	Began, Ended time.Time
-	Credential   string    // the first account of its run
-	DataReplaced time.Time // when VictoriaLogs was emptied or restored
+	Credential   string          // the first account of its run
+	DataReplaced time.Time       // when VictoriaLogs was emptied or restored
+	Erased       map[string]bool // the audit IDs whose rows that removed
+	Unlogged     span            // while the audit policy was changed
+	Answers      []Answer        // to its own requests, which are for Credential
+	Violations   []string
 }
 
 // An Account is what an account Secret, its view and the archive show.

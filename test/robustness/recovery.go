@@ -28,6 +28,9 @@ import (
 const (
 	victoriaLogs = "victoria-logs"
 	eventsStream = "MINTLOG_EVENTS"
+	// These are what loseAndReplay is done to.
+	projectorEvents   = "projector's events"
+	underWrongCluster = "projector's events, first under a wrong cluster name"
 	// confirmation is how long the archiver keeps a batch after inserting it. Restoring a younger backup loses nothing.
 	confirmation = 20 * time.Second
 )
@@ -36,36 +39,59 @@ func (h *house) archiveData() string { return filepath.Join(h.Directory(), victo
 
 // restoreArchive backs up VictoriaLogs, and restores the backup when it is f.For old.
 func (h *house) restoreArchive(ctx context.Context, f *Suffered) error {
-	restore, err := h.backUpArchive(ctx)
+	backup, err := h.backUpArchive(ctx)
 	if err != nil {
 		return err
 	}
 	pause(ctx, f.For)
-	return h.replaceArchive(ctx, f, restore)
+	return h.replaceArchive(ctx, f, backup)
 }
 
-// backUpArchive stops VictoriaLogs to copy its data, and returns a function that moves the copy into place.
-func (h *house) backUpArchive(ctx context.Context) (restore func() error, err error) {
-	backup, err := os.MkdirTemp(h.Directory(), "backup-")
-	if err != nil {
-		return nil, err
+// An archiveBackup is a copy of VictoriaLogs' data. The zero value is empty.
+type archiveBackup struct {
+	directory string
+	batches   insertedBatches
+}
+
+// backUpArchive stops VictoriaLogs to copy its data.
+func (h *house) backUpArchive(ctx context.Context) (backup archiveBackup, err error) {
+	if backup.directory, err = os.MkdirTemp(h.Directory(), "backup-"); err != nil {
+		return backup, err
 	}
 	p := h.Process(victoriaLogs)
-	return func() error { return os.Rename(backup, h.archiveData()) }, h.alone(p, func() error {
-		return errors.Join(p.Stop(), os.CopyFS(backup, os.DirFS(h.archiveData())), p.Restart(ctx))
+	err = h.alone(p, func() (err error) {
+		if backup.batches, err = h.listBatches(ctx); err != nil {
+			return err
+		}
+		return errors.Join(p.Stop(), os.CopyFS(backup.directory, os.DirFS(h.archiveData())), p.Restart(ctx))
+	})
+	return backup, err
+}
+
+// restoreBackup kills VictoriaLogs, replaces its data, and records what that erases. A batch that arrives after the listing
+// is not confirmed yet, so the archiver must send it again.
+func (h *house) restoreBackup(ctx context.Context, f *Suffered, backup archiveBackup) error {
+	p := h.Process(victoriaLogs)
+	return h.alone(p, func() error {
+		inserted, err := h.listBatches(ctx)
+		if err != nil {
+			return err
+		}
+		p.Kill()
+		h.record(func() { f.DataReplaced, f.Erased = time.Now(), inserted.erasedBy(backup.batches) })
+		h.wasReplaced, h.wasEmptied = true, h.wasEmptied || f.Kind == empty
+		if err = os.RemoveAll(h.archiveData()); err == nil && backup.directory != "" {
+			err = os.Rename(backup.directory, h.archiveData())
+		}
+		return errors.Join(err, p.Restart(ctx))
 	})
 }
 
-// replaceArchive deletes the data of VictoriaLogs, calls restore, and accepts the loss.
-func (h *house) replaceArchive(ctx context.Context, f *Suffered, restore ...func() error) error {
+// replaceArchive restores a backup of VictoriaLogs, and accepts the loss.
+func (h *house) replaceArchive(ctx context.Context, f *Suffered, backup archiveBackup) error {
 	h.archiveChange.Lock()
 	defer h.archiveChange.Unlock()
-	remove := func() error {
-		h.record(func() { f.DataReplaced = time.Now() })
-		h.wasReplaced, h.wasEmptied = true, h.wasEmptied || f.Kind == empty
-		return os.RemoveAll(h.archiveData())
-	}
-	if err := h.restart(ctx, victoriaLogs, 0, append([]func() error{remove}, restore...)...); err != nil {
+	if err := h.restoreBackup(ctx, f, backup); err != nil {
 		return err
 	}
 	if err := h.awaitArchiver(ctx); err != nil {
@@ -164,12 +190,12 @@ func (h *house) loseStream(ctx context.Context) error {
 
 // loseAndReplay lets events wait for a paused projector, and deletes its consumer with them. It replays as soon as
 // "mintlog gaps" lists the loss, and again for as long as the replay leaves the gap open.
-func (h *house) loseAndReplay(ctx context.Context, paused time.Duration) error {
+func (h *house) loseAndReplay(ctx context.Context, f *Suffered) error {
 	h.streamChange.Lock()
 	defer h.streamChange.Unlock()
 	var deleted time.Time
 	if err := h.whilePaused("project", func() error {
-		pause(ctx, paused)
+		pause(ctx, f.For)
 		return retry(ctx, func(ctx context.Context) error {
 			return h.withJetStream(func(js jetstream.JetStream) error {
 				events, err := js.Stream(ctx, eventsStream)
@@ -188,14 +214,24 @@ func (h *house) loseAndReplay(ctx context.Context, paused time.Duration) error {
 		if err := retry(ctx, func(ctx context.Context) (err error) {
 			lost, err = h.projectorGap(ctx, deleted)
 			return err
-		}); err != nil || !lost.Open() {
+		}); err != nil {
 			return err
+		}
+		if !lost.Open() {
+			if f.Of == underWrongCluster && replays == 1 {
+				h.violated(f, "a replay of another cluster closed the gap")
+			}
+			return nil
 		}
 		from, until := lost.Window()
 		if from.IsZero() {
 			from = deleted.Add(-spanLead)
 		}
-		if err := h.replay(ctx, from, until); err != nil {
+		var flags []string
+		if f.Of == underWrongCluster && replays == 0 {
+			flags = []string{"--cluster=another-cluster"}
+		}
+		if err := h.replay(ctx, from, until, flags...); err != nil {
 			return err
 		}
 		pause(ctx, 10*time.Second) // the ConfigMap follows the stream
@@ -221,11 +257,11 @@ func (h *house) projectorGap(ctx context.Context, at time.Time) (gap.Gap, error)
 	return gap.Gap{}, errors.New("mintlog gaps does not list the deleted consumer")
 }
 
-func (h *house) replay(ctx context.Context, from, until time.Time) error {
+func (h *house) replay(ctx context.Context, from, until time.Time, flags ...string) error {
 	return retry(ctx, func(ctx context.Context) error {
 		arguments := []string{"replay", "--nats=" + h.nats, "--nothing-before",
 			"--since=" + from.UTC().Format(time.RFC3339), "--until=" + until.Add(time.Second).UTC().Format(time.RFC3339)}
-		_, err := h.Output(ctx, sandbox.ClusterAdmin, "mintlog", append(arguments, h.keyFlags()...)...)
+		_, err := h.Output(ctx, sandbox.ClusterAdmin, "mintlog", slices.Concat(arguments, flags, h.keyFlags())...)
 		return err
 	})
 }

@@ -18,7 +18,7 @@ func TestCoverageAfterRetentionReplayAndRestore(t *testing.T) {
 	defer func() { require.NoError(t, h.close()) }()
 	require.NoError(t, h.archivePast(ctx))
 
-	replayed, err := h.play(ctx, "replayed", written([]Fault{{Kind: loseAndReplay, For: 2 * time.Second}}, from(asJane, time.Second)))
+	replayed, err := h.play(ctx, "replayed", written([]Fault{{Kind: loseAndReplay, Of: underWrongCluster, For: 2 * time.Second}}, from(asJane, time.Second)))
 	require.NoError(t, err)
 	assert.Equal(t, Verdict{Checked: 1, Who: whoCount{FromArchive: 1}}, h.settle(ctx, replayed, 2*time.Minute))
 

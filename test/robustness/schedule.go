@@ -77,6 +77,9 @@ type Fault struct {
 
 func (f Fault) String() string { return f.Kind + " " + f.Of }
 
+// server is the number of the kube-apiserver that the fault is about.
+func (f Fault) server() int { return int(f.Of[len(f.Of)-1] - '0') }
+
 // victims are the processes, each as often as its turn shall come: those that take seconds to start are rare.
 var victims = func() (all []string) {
 	for name, times := range map[string]int{
@@ -165,7 +168,13 @@ func (d *drawer) fault(at time.Duration) {
 	case n < 745:
 		f.Kind, f.Of, f.For = restoreArchive, victoriaLogs, confirmation+d.upTo(confirmation)
 	case n < 775:
-		f.Kind, f.Of, f.For = loseAndReplay, "projector's events", betweenFaults
+		f.Kind, f.Of, f.For = loseAndReplay, projectorEvents, betweenFaults
+	case n < 795:
+		f.Kind, f.Of, f.For = loseAndReplay, underWrongCluster, betweenFaults
+	case n < 815:
+		f.Kind, f.Of, f.For = silence, apiserver(d.IntN(2)), 0
+	case n < 830: // it excuses what other runs send through that server
+		f.Kind, f.Of, f.For = changePolicy, apiserver(d.IntN(2)), 0
 	}
 	d.Faults = append(d.Faults, f)
 }

@@ -41,7 +41,8 @@ func TestSchedulesHoldEveryKindOfTrafficAndOfFault(t *testing.T) {
 		assert.True(t, seen[kill+" "+victim] && seen[hang+" "+victim], victim)
 	}
 	for _, fault := range []string{"disk full stream", "disk full checkpoint", "disk full log", "rotate kube-apiserver-0", "restore account Secret", "empty victoria-logs", "lose MINTLOG_EVENTS",
-		"forge rows", "new key archive", "reinstall mintlog", "shorten retention victoria-logs", "restore from backup victoria-logs", "lose and replay projector's events"} {
+		"forge rows", "new key archive", "reinstall mintlog", "shorten retention victoria-logs", "restore from backup victoria-logs", "lose and replay projector's events",
+		"lose and replay projector's events, first under a wrong cluster name", "silence ingest kube-apiserver-0", "change audit policy kube-apiserver-1"} {
 		assert.True(t, seen[fault], fault)
 	}
 }

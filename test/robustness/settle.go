@@ -62,24 +62,35 @@ func (h *house) settle(ctx context.Context, r *Record, patience time.Duration) V
 	end := time.Now().Add(patience)
 	r.Faults = h.since(r.Began)
 	pause(ctx, r.rest())
-	v := Verdict{Missing: []string{"the run was interrupted before it was checked"}}
-	for checked := false; ctx.Err() == nil; {
-		switch err := h.look(ctx, r); {
+	look := func() (Verdict, error) {
+		if err := h.look(ctx, r); err != nil {
+			return Verdict{}, err
+		}
+		return Check(*r), nil
+	}
+	return awaitVerdict(ctx, end, look, func(v *Verdict) { h.askWho(ctx, r, v) })
+}
+
+// awaitVerdict repeats look until the verdict is clean, wrong or overdue. Every such verdict includes askWho's.
+func awaitVerdict(ctx context.Context, end time.Time, look func() (Verdict, error), askWho func(*Verdict)) Verdict {
+	seen := Verdict{Missing: []string{"the run was interrupted before it was checked"}}
+	v := seen
+	for checked := false; ctx.Err() == nil; pause(ctx, 3*time.Second) {
+		switch current, err := look(); {
 		case err == nil:
-			v, checked = Check(*r), true
-		case checked:
-			v.Who = whoCount{}
-		default:
-			v.Missing = []string{"the results could not be read: " + err.Error()}
+			seen, checked = current, true
+		case !checked:
+			seen.Missing = []string{"the results could not be read: " + err.Error()}
 		}
+		v = seen
 		over := time.Now().After(end)
-		if len(v.Wrong)+len(v.Missing) == 0 && (v.Pending == 0 || over) {
-			h.askWho(ctx, r, &v)
+		isFinal := func() bool { return over || len(v.Wrong) > 0 || len(v.Missing)+v.Pending == 0 }
+		if isFinal() {
+			askWho(&v)
 		}
-		if len(v.Wrong) > 0 || len(v.Missing) == 0 && v.Pending == 0 || over {
+		if isFinal() {
 			break
 		}
-		pause(ctx, 3*time.Second)
 	}
 	return v
 }

@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
@@ -18,11 +20,15 @@ import (
 type whoOutput struct {
 	rows  []whoRow
 	spans []span
+	// endsEarly says that the answer ends at a watermark before the end of the requested range.
+	endsEarly bool
 }
 
 type whoRow struct {
 	Source, What, Who, ActingAs, AuditID, OperationID string
 	Effect                                            attribution.Effect
+	Stage                                             event.Stage
+	Signature                                         attribution.Signature
 }
 
 // A span is a period that who reports as not covered. The bounds are inclusive, and a zero bound is open.
@@ -34,6 +40,8 @@ type span struct {
 func (s span) contains(t time.Time) bool {
 	return !t.Before(s.from) && (s.until.IsZero() || !t.After(s.until))
 }
+
+func (s span) touches(a Answer) bool { return s.contains(a.Began) || s.contains(a.Ended) }
 
 // who runs "mintlog who" from a given time until now.
 func (h *house) who(ctx context.Context, since time.Time, arguments ...string) (whoOutput, error) {
@@ -67,6 +75,10 @@ func parseWho(stdout, stderr string) (out whoOutput, err error) {
 		out.rows = append(out.rows, row)
 	}
 	for line := range strings.Lines(stderr) {
+		if strings.Contains(line, coverage.UnprovenNote) {
+			return out, fmt.Errorf("who printed %q", strings.TrimSpace(line))
+		}
+		out.endsEarly = out.endsEarly || strings.Contains(line, "with the newest probe")
 		if !strings.HasPrefix(line, "Not covered") {
 			continue
 		}
@@ -94,8 +106,12 @@ func (h *house) askWho(ctx context.Context, r *Record, v *Verdict) {
 		out, err := h.who(ctx, r.Began.Add(-time.Minute), account.Credential, "--namespace="+sandbox.TenantAcme)
 		if err != nil {
 			v.missing("%s", err)
-			return
+			continue
 		}
+		r.Faults = h.since(r.Began)
 		r.checkWho(i, out, v)
+		if len(account.Versions) > 0 { // otherwise the run has failed to read its ledgers
+			r.check(i, v).whoNames(out.rows)
+		}
 	}
 }
