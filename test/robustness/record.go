@@ -52,6 +52,7 @@ type Account struct {
 	Panel        []string             // the lines of the long query in deploy/queries
 	Rows         []map[string]string  // the newest change row of each change
 	RepeatedRows int                  // change rows that VictoriaLogs has more than once
+	Who          string               // what "mintlog who" printed
 }
 
 // A Version is one state of an account Secret.

@@ -33,7 +33,11 @@ func (h *house) runAll(ctx context.Context, o options, t *table) error {
 				return fmt.Errorf("seed %d: %w", seed, err)
 			}
 			settling.Go(func() {
-				t.add(schedule, record, h.settle(ctx, record, o.patience))
+				verdict := h.settle(ctx, record, o.patience)
+				if len(verdict.Wrong)+len(verdict.Missing) > 0 {
+					h.saveEvidence(seed, record)
+				}
+				t.add(schedule, record, verdict)
 				if failed.Err() != nil { // nobody begins any more, who would need the room
 					return
 				}

@@ -22,6 +22,7 @@ type whoOutput struct {
 	spans []span
 	// endsEarly says that the answer ends at a watermark before the end of the requested range.
 	endsEarly bool
+	text      string // stdout and stderr
 }
 
 type whoRow struct {
@@ -53,7 +54,9 @@ func (h *house) who(ctx context.Context, since time.Time, arguments ...string) (
 	if err != nil {
 		return whoOutput{}, fmt.Errorf("mintlog %s: %w: %s", strings.Join(arguments, " "), err, &notes)
 	}
-	return parseWho(string(rows), notes.String())
+	out, err := parseWho(string(rows), notes.String())
+	out.text = string(rows) + notes.String()
+	return out, err
 }
 
 func (h *house) keyFlags() (flags []string) {
@@ -104,6 +107,7 @@ func parseWho(stdout, stderr string) (out whoOutput, err error) {
 func (h *house) askWho(ctx context.Context, r *Record, v *Verdict) {
 	for i, account := range r.Accounts {
 		out, err := h.who(ctx, r.Began.Add(-time.Minute), account.Credential, "--namespace="+sandbox.TenantAcme)
+		r.Accounts[i].Who = out.text
 		if err != nil {
 			v.missing("%s", err)
 			continue

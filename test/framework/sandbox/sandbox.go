@@ -265,8 +265,8 @@ func (s *Sandbox) Root() string { return s.root }
 
 // LogFiles are the output of every process that has run in the sandbox, and the audit logs.
 func (s *Sandbox) LogFiles() []string {
-	files := s.AuditLogs()
-	for _, pattern := range []string{s.path("logs", "*"), s.path("nats", "log")} {
+	var files []string
+	for _, pattern := range []string{s.path("audit", "*", "*"), s.path("logs", "*"), s.path("nats", "log")} {
 		found, _ := filepath.Glob(pattern) // it is well formed: no error
 		files = append(files, found...)
 	}
