@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -18,44 +19,63 @@ import (
 
 func init() {
 	scenarios = append(scenarios,
-		scenario{"restart", "the first deferred change row after a restart, on -archived events and on a tenth of them", (*bencher).restart},
-		scenario{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst},
-		scenario{"verifyrows", "verify of -archived events with change rows", (*bencher).verifyRows})
+		scenario{"archive", "a restart of the archiver on -archived events, the backfill of their change rows, verify and a query", (*bencher).largeArchive},
+		scenario{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst})
 }
 
-func (b *bencher) restart(ctx context.Context) ([]figure, error) {
-	var took [2]time.Duration
-	for i, events := range []int{b.options.archived / 10, b.options.archived} {
-		name := fmt.Sprint("restart-", i)
-		err := b.withEmptyRun(ctx, name, true, func(r *changesRun) (err error) {
-			if err := r.publishMints(ctx, events); err != nil {
+// largeArchive takes all figures of a large archive from one, because filling it takes minutes.
+func (b *bencher) largeArchive(ctx context.Context) (figures []figure, err error) {
+	var baseline time.Duration
+	err = b.withArchived(ctx, "archive-tenth", b.options.archived/10, func(r *changesRun) (err error) {
+		baseline, err = r.firstDeferredRow(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	restart := func(r *changesRun, ctx context.Context) ([]figure, error) {
+		took, err := r.firstDeferredRow(ctx)
+		return []figure{{
+			fmt.Sprintf("first deferred row after a restart, on %d events without rows; baseline: a tenth", r.events),
+			took.Round(100 * time.Millisecond).String(), baseline.Round(100 * time.Millisecond).String(), ratio(took, baseline), "≤ 1.5",
+		}}, err
+	}
+	err = b.withArchived(ctx, "archive", b.options.archived, func(r *changesRun) error {
+		for _, measure := range []func(*changesRun, context.Context) ([]figure, error){restart, (*changesRun).backfill, (*changesRun).verifyRows, (*changesRun).ask} {
+			measured, err := measure(r, ctx)
+			if err != nil {
 				return err
 			}
-			// No day has its rows or counts as checked, so the archiver has the most to do.
-			if _, err = r.archive(ctx, false); err == nil {
-				took[i], err = r.firstDeferredRow(ctx, b.path(name+".out"))
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
+			figures = append(figures, measured...)
 		}
-	}
-	return []figure{{
-		fmt.Sprintf("first deferred row after a restart, on %d events without rows; baseline: a tenth", b.options.archived),
-		took[1].Round(100 * time.Millisecond).String(), took[0].Round(100 * time.Millisecond).String(), ratio(took[1], took[0]), "≤ 1.5",
-	}}, nil
+		return nil
+	})
+	return figures, err
+}
+
+// withArchived archives events without their change rows, which leaves the next archiver the most to do. The NATS server is a
+// process of its own, so that the memory is the archiver's alone.
+func (b *bencher) withArchived(ctx context.Context, name string, events int, use func(*changesRun) error) error {
+	return b.withEmptyRun(ctx, name, true, func(r *changesRun) error {
+		if err := r.publishMints(ctx, events); err != nil {
+			return err
+		}
+		if _, err := r.archive(ctx, false); err != nil {
+			return err
+		}
+		return use(r)
+	})
 }
 
 // firstDeferredRow starts the archiver, and returns how long the row of a new commit without a request takes.
-func (r *changesRun) firstDeferredRow(ctx context.Context, logFile string) (time.Duration, error) {
-	archiver, err := r.startArchiver(ctx, logFile)
+func (r *changesRun) firstDeferredRow(ctx context.Context) (time.Duration, error) {
+	archiver, err := r.startArchiver(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer archiver.Kill()
 	began := time.Now()
-	err = r.stream.Publish(ctx, mintWithCommit(began, 7, r.events)[1:])
+	err = r.stream.Publish(ctx, mintWithCommit(began, r.accounts(), 0)[1:])
 	for rows := 0; err == nil && rows == 0; {
 		if err = pause(ctx, 250*time.Millisecond); err == nil {
 			rows, err = r.count(`_time:30m {log_source="mintlog_change"} operation:=unasked`)
@@ -67,9 +87,8 @@ func (r *changesRun) firstDeferredRow(ctx context.Context, logFile string) (time
 func (b *bencher) burst(ctx context.Context) ([]figure, error) {
 	var peaks [2]float64
 	for i, length := range []time.Duration{b.options.burst / 10, b.options.burst} {
-		name := fmt.Sprint("burst-", i)
-		err := b.withEmptyRun(ctx, name, true, func(r *changesRun) (err error) {
-			peaks[i], err = r.burst(ctx, b.options.denied, int(length.Seconds()), b.path(name+".out"))
+		err := b.withEmptyRun(ctx, fmt.Sprint("burst-", i), true, func(r *changesRun) (err error) {
+			peaks[i], err = r.burst(ctx, b.options.denied, int(length.Seconds()))
 			return err
 		})
 		if err != nil {
@@ -83,8 +102,8 @@ func (b *bencher) burst(ctx context.Context) ([]figure, error) {
 }
 
 // burst publishes denied mints as they would arrive, and returns the archiver's peak memory once it has compared them all.
-func (r *changesRun) burst(ctx context.Context, perSecond, seconds int, logFile string) (float64, error) {
-	archiver, err := r.startArchiver(ctx, logFile)
+func (r *changesRun) burst(ctx context.Context, perSecond, seconds int) (float64, error) {
+	archiver, err := r.startArchiver(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -120,45 +139,21 @@ func (r *changesRun) burst(ctx context.Context, perSecond, seconds int, logFile 
 	return peak, err
 }
 
-func (b *bencher) verifyRows(ctx context.Context) (figures []figure, err error) {
-	err = b.withEmptyRun(ctx, "verifyrows", true, func(r *changesRun) error {
-		accounts, begin := b.options.archived/mintsEach/2, time.Now().Add(-12*time.Hour)
-		r.events = 2 * mintsEach * accounts
-		if err := publishAccounts(ctx, r.stream, begin, accounts); err != nil {
-			return err
-		}
-		record, err := r.archiveWithRows(ctx, b.path("verifyrows.out"))
-		if err != nil {
-			return err
-		}
-		counter := &rowCounter{}
-		_, resident, err := verifyAll(ctx, archive.New(r.logs.URL, archive.DefaultCluster, &http.Client{Transport: counter}), record, begin, accounts)
-		what, stored := fmt.Sprintf("verify, %d events with change rows: ", r.events), r.events+r.events/2
-		figures = []figure{
-			{what + "peak growth of resident memory", mib(resident), "-", "-", "≤ 200 MiB"},
-			{what + "event and change rows read; baseline: stored", fmt.Sprint(counter.Load()), fmt.Sprint(stored), fmt.Sprintf("%.2f", float64(counter.Load())/float64(stored)), "1"},
-		}
-		return err
-	})
-	return figures, err
-}
-
-// archiveWithRows archives the stream, derives the change rows, and returns what the mintlog-seals ConfigMap would hold.
-func (r *changesRun) archiveWithRows(ctx context.Context, logFile string) (*seals.Record, error) {
-	if _, err := r.archive(ctx, false); err != nil {
-		return nil, err
-	}
-	began := time.Now()
-	archiver, err := r.startArchiver(ctx, logFile)
+func (r *changesRun) verifyRows(ctx context.Context) ([]figure, error) {
+	fmt.Fprintln(os.Stderr, "verifying")
+	span, err := archive.ChangeRowSpan(ctx, r.stream)
 	if err != nil {
 		return nil, err
 	}
-	defer archiver.Kill()
-	if _, err := r.awaitRows(ctx, archiver, began); err != nil {
-		return nil, err
-	}
-	span, err := archive.ChangeRowSpan(ctx, r.stream)
-	return &seals.Record{Keys: []ed25519.PublicKey{r.key.Public().(ed25519.PublicKey)}, ChangeRows: span}, err
+	record := &seals.Record{Keys: []ed25519.PublicKey{r.key.Public().(ed25519.PublicKey)}, ChangeRows: span}
+	counter := &rowCounter{}
+	took, resident, err := verifyAll(ctx, archive.New(r.logs.URL, archive.DefaultCluster, &http.Client{Transport: counter}), record, r.begin, r.accounts())
+	what, stored := fmt.Sprintf("verify, %d events with change rows: ", r.events), r.events+r.events/2
+	return []figure{
+		{what + "time", took.Round(time.Second).String(), "-", "-", "-"},
+		{what + "peak growth of resident memory", mib(resident), "-", "-", "≤ 200 MiB"},
+		{what + "event and change rows read; baseline: stored", fmt.Sprint(counter.Load()), fmt.Sprint(stored), ratio(float64(counter.Load()), float64(stored)), "1"},
+	}, err
 }
 
 // A rowCounter is a transport that counts the rows with an audit ID in its responses.

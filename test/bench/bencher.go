@@ -29,8 +29,8 @@ import (
 // options are what the command line says.
 type options struct {
 	applications int           // of the scenario of that name
-	events       int           // of the scenario verify
-	archived     int           // events of the scenarios restart and verifyrows
+	events       int           // of the scenarios verify and changes
+	archived     int           // events of the scenario archive
 	denied       int           // requests a second of the scenario burst
 	burst        time.Duration // the longer of its two bursts
 	flood        time.Duration // how long the scenario of that name floods

@@ -25,9 +25,7 @@ import (
 )
 
 func init() {
-	scenarios = append(scenarios,
-		scenario{"changes", "archiving five times -events events, with and without change rows", (*bencher).changes},
-		scenario{"backfill", "mintlog archive derives the change rows of five times -events events; their query and delay", (*bencher).backfill})
+	scenarios = append(scenarios, scenario{"changes", "archiving -events events, with and without change rows", (*bencher).changes})
 }
 
 const (
@@ -37,20 +35,25 @@ const (
 	changesDeadline = 10 * time.Second // the end of a backfill is announced only after it
 )
 
-// A changesRun is a VictoriaLogs and a stream with mints a second apart, each with its commit.
+// A changesRun is a VictoriaLogs and a stream with the mints of the last twelve hours, each with its commit.
 type changesRun struct {
-	logs          *victorialogs.Server
-	nats, keyFile string
-	key           ed25519.PrivateKey
-	stream        *stream.Stream
-	events        int
+	logs                   *victorialogs.Server
+	nats, keyFile, logFile string
+	key                    ed25519.PrivateKey
+	stream                 *stream.Stream
+	begin                  time.Time
+	events                 int
 }
+
+func (r *changesRun) accounts() int { return r.events / mintsEach / 2 }
 
 func (b *bencher) changes(ctx context.Context) ([]figure, error) {
 	var rates [2]float64
 	for i, withRows := range []bool{false, true} {
-		err := b.withChangesRun(ctx, fmt.Sprint("changes-", i), false, func(r *changesRun) (err error) {
-			rates[i], err = r.archive(ctx, withRows)
+		err := b.withEmptyRun(ctx, fmt.Sprint("changes-", i), false, func(r *changesRun) (err error) {
+			if err = r.publishMints(ctx, b.options.events); err == nil {
+				rates[i], err = r.archive(ctx, withRows)
+			}
 			return err
 		})
 		if err != nil {
@@ -58,25 +61,14 @@ func (b *bencher) changes(ctx context.Context) ([]figure, error) {
 		}
 	}
 	return []figure{{
-		fmt.Sprintf("archiving a backlog of %d events with change rows on, which follow afterwards; baseline: off", 5*b.options.events),
+		fmt.Sprintf("archiving a backlog of %d events with change rows on, which follow afterwards; baseline: off", b.options.events),
 		perSecond(rates[1]), perSecond(rates[0]), fmt.Sprintf("%.2f", rates[1]/rates[0]), "≥ 0.85",
 	}}, nil
 }
 
-// backfill has a NATS server of its own, so that the memory is the archiver's alone.
-func (b *bencher) backfill(ctx context.Context) (figures []figure, err error) {
-	err = b.withChangesRun(ctx, "backfill", true, func(r *changesRun) (err error) {
-		if _, err = r.archive(ctx, false); err == nil {
-			figures, err = r.backfill(ctx, b.path("backfill.out"))
-		}
-		return err
-	})
-	return figures, err
-}
-
 // withEmptyRun starts the servers.
 func (b *bencher) withEmptyRun(ctx context.Context, name string, external bool, use func(*changesRun) error) (err error) {
-	r := &changesRun{keyFile: b.path(name + ".key")}
+	r := &changesRun{keyFile: b.path(name + ".key"), logFile: b.path(name + ".out"), begin: time.Now().Add(-12 * time.Hour)}
 	if r.key, err = archive.OpenKey(r.keyFile); err != nil {
 		return err
 	}
@@ -99,31 +91,9 @@ func (b *bencher) withEmptyRun(ctx context.Context, name string, external bool, 
 	return use(r)
 }
 
-func (b *bencher) withChangesRun(ctx context.Context, name string, external bool, use func(*changesRun) error) error {
-	return b.withEmptyRun(ctx, name, external, func(r *changesRun) error {
-		if err := r.publishMints(ctx, 5*b.options.events); err != nil {
-			return err
-		}
-		return use(r)
-	})
-}
-
 func (r *changesRun) publishMints(ctx context.Context, events int) error {
-	r.events = events
-	fmt.Fprintf(os.Stderr, "publishing %d events\n", r.events)
-	mints := r.events / 2
-	begin := time.Now().Add(-time.Hour - time.Duration(mints)*time.Second)
-	var list []event.Event
-	for i := range mints {
-		list = append(list, mintWithCommit(begin.Add(time.Duration(i)*time.Second), i%(mints/mintsEach), i)...)
-		if len(list) == 1000 || i == mints-1 {
-			if err := r.stream.Publish(ctx, list); err != nil {
-				return err
-			}
-			list = nil
-		}
-	}
-	return nil
+	r.events = events - events%(2*mintsEach)
+	return publishAccounts(ctx, r.stream, r.begin, r.accounts())
 }
 
 func mintWithCommit(at time.Time, account, n int) []event.Event {
@@ -150,12 +120,12 @@ func (r *changesRun) archive(ctx context.Context, withRows bool) (float64, error
 	return rateOf(ctx, float64(r.events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") })
 }
 
-func (r *changesRun) startArchiver(ctx context.Context, logFile string) (*process.Process, error) {
+func (r *changesRun) startArchiver(ctx context.Context) (*process.Process, error) {
 	binary, err := process.Binary("mintlog")
 	if err != nil {
 		return nil, err
 	}
-	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: binary, LogFile: logFile, Arguments: []string{
+	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: binary, LogFile: r.logFile, Arguments: []string{
 		"archive", "--nats=" + r.nats, "--victorialogs=" + r.logs.URL, "--key-file=" + r.keyFile, "--own-user=" + auditlog.MintServer,
 		"--attribution-deadline=" + changesDeadline.String(), "--metrics-address=",
 	}})
@@ -173,10 +143,10 @@ func (r *changesRun) awaitRows(ctx context.Context, archiver *process.Process, s
 	return peak, nil
 }
 
-func (r *changesRun) backfill(ctx context.Context, logFile string) ([]figure, error) {
+func (r *changesRun) backfill(ctx context.Context) ([]figure, error) {
 	fmt.Fprintln(os.Stderr, "backfilling")
 	began := time.Now()
-	archiver, err := r.startArchiver(ctx, logFile)
+	archiver, err := r.startArchiver(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -186,19 +156,23 @@ func (r *changesRun) backfill(ctx context.Context, logFile string) ([]figure, er
 		return nil, err
 	}
 	took := time.Since(began)
-	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2) {
+	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} operation:=mint | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2) {
 		return nil, fmt.Errorf("the backfill wrote %s rows for %d mints", rows, r.events/2)
 	}
-	figures, err := r.ask(ctx)
 	what := fmt.Sprintf("backfill of change rows for %d events, written and read back: ", r.events)
-	return append([]figure{
+	return []figure{
 		{what + "time", took.Round(time.Second).String(), "-", "-", "-"},
 		{what + "peak resident memory of mintlog archive", mib(peak), "-", "-", "≤ 256 MiB"},
-	}, figures...), err
+	}, nil
 }
 
 // ask times the queries, and how long a new mint takes to appear.
 func (r *changesRun) ask(ctx context.Context) ([]figure, error) {
+	archiver, err := r.startArchiver(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer archiver.Kill()
 	took := map[string][]time.Duration{}
 	for range 51 {
 		for _, query := range []string{changesQuery, rawQuery} {

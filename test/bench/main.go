@@ -26,8 +26,8 @@ func main() {
 	list := flag.Bool("list", false, "list the scenarios")
 	var o options
 	flag.IntVar(&o.applications, "applications", 10_000, "how many applications the scenario of that name has; the goals are for 10,000")
-	flag.IntVar(&o.events, "events", 200_000, "how many events the scenario verify has")
-	flag.IntVar(&o.archived, "archived", 1_000_000, "how many events the scenarios restart and verifyrows have; the goals are for a million")
+	flag.IntVar(&o.events, "events", 200_000, "how many events the scenarios verify and changes have")
+	flag.IntVar(&o.archived, "archived", 1_000_000, "how many events the scenario archive has; the goals are for a million")
 	flag.IntVar(&o.denied, "denied", 1000, "how many denied requests a second the scenario burst has; the goal is for 1,000")
 	flag.DurationVar(&o.burst, "burst", 15*time.Minute, "how long the longer burst of the scenario of that name lasts; the other lasts a tenth")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
@@ -84,7 +84,6 @@ var scenarios = []scenario{
 	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"who", "mintlog who on a million events", (*bencher).who},
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
-	{"verifymillion", "the same with a million events", (*bencher).verifyMillion},
 	{"kms", "1,000 KMSSecrets in sync with a KMS", (*bencher).kms},
 	{"flood", "one tenant's flood of requests that time out, while another tenant mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},

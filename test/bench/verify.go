@@ -34,17 +34,10 @@ const mintsEach = 5
 // accountSpacing spreads the mints of 100,000 accounts over the two hours until their next.
 const accountSpacing = 70 * time.Millisecond
 
-func (b *bencher) verify(ctx context.Context) ([]figure, error) {
-	return b.verifyEvents(ctx, "verify", b.options.events)
-}
-
-func (b *bencher) verifyMillion(ctx context.Context) ([]figure, error) {
-	return b.verifyEvents(ctx, "verifymillion", 1_000_000)
-}
-
-// verifyEvents archives what a stream holds, and checks it with the histories of its accounts. The Secrets are made here: what
+// verify archives what a stream holds, and checks it with the histories of its accounts. The Secrets are made here: what
 // kube-apiserver takes to list them is not measured.
-func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]figure, error) {
+func (b *bencher) verify(ctx context.Context) ([]figure, error) {
+	name, events := "verify", b.options.events
 	logs, err := victorialogs.Run(ctx, b.path(name+"-logs"), b.path(name+"-logs.log"), "-memory.allowedBytes=1GiB")
 	if err != nil {
 		return nil, err
@@ -77,14 +70,11 @@ func (b *bencher) verifyEvents(ctx context.Context, name string, events int) ([]
 	onCore := func(cpu time.Duration) string {
 		return perSecond(float64(events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
 	}
-	size, memoryGoal := fmt.Sprintf("%d events and %d accounts", events, accounts), "≤ 128 MiB"
-	if events > 200_000 {
-		memoryGoal = "≤ 512 MiB"
-	}
+	size := fmt.Sprintf("%d events and %d accounts", events, accounts)
 	return []figure{
 		{fmt.Sprintf("archiving %d events: signed, stored and read back", events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
 		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ 2m for a million"},
-		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", memoryGoal},
+		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", "≤ 128 MiB"},
 	}, err
 }
 
@@ -183,7 +173,7 @@ func verifyAll(ctx context.Context, archived *archive.Archive, record *seals.Rec
 	}
 	took := time.Since(began)
 	resident, err := memory(os.Getpid(), "VmHWM")
-	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows != accounts*mintsEach
+	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows < accounts*mintsEach
 	if report.Result != verify.Intact || report.Accounts != accounts || lacksRows {
 		err = errors.Join(err, fmt.Errorf("an honest archive is %s, with %d of %d accounts: %+v", report.Result, report.Accounts, accounts, report.Log))
 	}
