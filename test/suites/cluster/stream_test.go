@@ -33,6 +33,8 @@ func TestBuiltInStreamOutages(t *testing.T) {
 	i := newInstallation(t)
 	second := i.StartSecondAPIServer(t, secondLog)
 	i.addValues(t, "ingest: {extraArgs: [--audit-log="+secondLog+"]}")
+	// On two cores, a mint can take longer than the default delay while every pod is being replaced.
+	i.addValues(t, "mint: {shutdownDelay: 25s}")
 	i.installWithBuiltInStream(t)
 
 	i.step(t, "under load", func(t *testing.T) {
@@ -50,6 +52,21 @@ func TestBuiltInStreamOutages(t *testing.T) {
 		i.awaitAPI(t)
 		load.finish(t, i)
 	})
+}
+
+func TestBuiltInStreamStartsLate(t *testing.T) {
+	i := newInstallation(t)
+	i.do(t, "kubectl delete persistentvolume state; kubectl apply -f "+examples+"tenant.yaml")
+	i.do(t, "helm install mintlog deploy/chart/mintlog --namespace mintlog --create-namespace --set mode=parts,definitions.postgres=true; mintlog enroll tenant-demo")
+	i.do(t, "kubectl rollout status deployment,daemonset --namespace mintlog --timeout 3m; kubectl apply -f "+examples+"accountset.yaml")
+	i.Eventually(t, "kubectl get credential orders.app --namespace tenant-demo")
+	i.do(t, "kubectl credentials mint orders.app --namespace tenant-demo --as jane --yes | wc -c")
+	i.mints++
+	i.do(t, "kubectl get pod mintlog-0 --namespace mintlog | grep Pending")
+
+	i.Volume(t, "late")
+	i.mint(t)
+	i.Eventually(t, "mintlog doctor")
 }
 
 func TestBuiltInStreamRecovery(t *testing.T) {
