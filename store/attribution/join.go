@@ -195,23 +195,23 @@ func (c *Change) pair(related []*Change) {
 		if request == nil || commit != c && !c.couldOwn(commit) {
 			continue
 		}
-		if commit.Class.Outcome != Succeeded {
-			for _, r := range related {
-				r.uncertainCommit = r.uncertainCommit || r.rank() == request.rank() && r.couldOwn(commit)
-			}
-			commit.claimed = true
-			continue
-		}
+		isUncertain := commit.Class.Outcome != Succeeded
 		for _, rival := range related {
 			if rival.rank() != request.rank() || !rival.couldOwn(commit) {
 				continue
 			}
 			rival.evidence.otherSender = match.Confirm(&commit.Event, &rival.Event) == match.OtherSender
-			if rival != request {
+			if isUncertain {
+				rival.uncertainCommit = true
+			} else if rival != request {
 				request.contested, rival.contested = true, true
 			}
 		}
-		request.Commit, commit.claimed = &commit.Event, true
+		commit.claimed = true
+		if isUncertain {
+			continue
+		}
+		request.Commit = &commit.Event
 		request.Contradicted = request.Contradicted || commit.Contradicted
 		if commit.Signature == Unsigned && request.Class.Outcome != Succeeded {
 			request.Signature = Unsigned // its effect rests on the commit

@@ -177,6 +177,9 @@ func TestANameNeedsEvidence(t *testing.T) {
 	f("the commit confirms the effective user", inGap, records("", asJane, forRoot), "root Mint Done")
 	f("the impersonator's request is lost", JoinOptions{}, records("", jane, forRoot), "jane Mint Unknown")
 	f("the history cannot overrule that", byJane, records("", jane, forRoot), "jane Mint Unknown")
+	timedOut := func(e *event.Event) { e.ResponseStatus = &event.ResponseStatus{Code: 504} }
+	f("the history confirms a commit that timed out", byJane, records("", jane, auditlog.With(commit, timedOut)), "jane Mint Done")
+	f("the impersonator's commit timed out", byJane, records("", jane, auditlog.With(forRoot, timedOut)), "jane Mint Unknown")
 	f("the impersonator's request did not commit", JoinOptions{}, records("", asJane, commit), "root Mint Unknown")
 	for name, alter := range map[string]func(*event.Event){
 		"address":    func(e *event.Event) { e.SourceIPs = []string{"127.0.0.1", "10.0.0.8"} },
