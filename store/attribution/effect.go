@@ -18,6 +18,7 @@ type evidence struct {
 	awaitsEvent  bool // the newest entry may be this request's, if the clocks differ
 	survived     bool // the account is the one that a deletion was for
 
+	corroborated bool // an entry can fit several requests, so the word of a reader that has seen them all counts instead
 	Corroboration
 }
 
@@ -31,8 +32,7 @@ type Corroboration struct {
 
 // Corroborate decides the Effect again, with what a reader has found out.
 func (c *Change) Corroborate(found Corroboration) {
-	c.evidence.Corroboration = found
-	c.evidence.named = false // an entry can fit several requests, and only the reader has seen them all
+	c.evidence.Corroboration, c.evidence.corroborated = found, true
 	c.decide()
 }
 
@@ -61,13 +61,14 @@ func (c *Change) requestEffect() Effect {
 	lostByRestore := e.unlisted && !e.awaitsEvent && !e.accountLags
 	commitInDoubt := c.contested || c.uncertainCommit
 	ruledOutByHistory := commitInDoubt && e.unlisted && !c.Pending
-	doneByHistory := (e.named || e.Attributed) && !e.otherSender
+	namedAlone := e.named && !e.corroborated
+	doneByHistory := (namedAlone || e.Attributed) && !e.otherSender
 	switch {
 	case doneByLog && lostByRestore:
 		return EffectUndone
 	case doneByLog, doneByHistory:
 		return EffectDone
-	case e.unattributed, e.Listed, e.Uncovered:
+	case e.named, e.unattributed, e.Listed, e.Uncovered:
 		return EffectUnknown
 	case e.neverCommitted, ruledOutByHistory:
 		return EffectFailed
