@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/mintlog/mintlog/store/event"
@@ -33,8 +34,13 @@ func SenderDigest(auditID string, effective event.User, addresses []string) stri
 		address = addresses[len(addresses)-1]
 	}
 	credential := strings.Join(effective.Extra["authentication.kubernetes.io/credential-id"], ",")
-	return digest(append([]string{auditID, address, credential}, effective.Groups...)...)
+	isDroppedByHTTP := func(group string) bool { return strings.Trim(group, " \t") == "" }
+	groups := slices.DeleteFunc(slices.Clone(effective.Groups), isDroppedByHTTP)
+	return digest(append([]string{auditID, address, credential}, groups[:min(len(groups), senderGroups)]...)...)
 }
+
+// senderGroups is how many groups count. Ingest keeps only the first 8 KiB of a user's groups.
+const senderGroups = 32
 
 func digest(values ...string) string {
 	sum := sha256.New()
