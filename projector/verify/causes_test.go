@@ -478,3 +478,16 @@ func TestUnsignedRowsDecideNothing(t *testing.T) {
 		}},
 	})
 }
+
+func TestImpersonatedHistoryWithoutItsConflict(t *testing.T) {
+	checkCauses(t, []causeCase{{"the projector has just written it", "Inconclusive account:Pending", func(w *world) {
+		events := w.projectedMint(0)
+		rival := auditlog.At(events[2], events[2].RequestReceivedTimestamp.Add(time.Millisecond))
+		rival.ResponseStatus = &event.ResponseStatus{Code: 503}
+		events[0].User.Username = "root"
+		events[2].User.Username, events[2].ImpersonatedUser = "root", &event.User{Username: "jane"}
+		w.archive(append(events, auditlog.Received(rival), rival), write(1, projectorUser))
+		w.shown.Entries[0].ImpersonatedBy = "root"
+		w.secret.ManagedFields = []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: time.Now().Add(2*time.Hour - time.Second)}}}
+	}}})
+}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -138,6 +140,27 @@ func TestWatermark(t *testing.T) {
 		require.NoError(t, err)
 		assert.False(t, covers(fromHole, p.at(4), p.at(4).Add(time.Second)))
 	})
+}
+
+// Probes must not count as archived events, nor reach the projector, which counts all that it consumes.
+func TestProbesAreNotCounted(t *testing.T) {
+	t.Parallel()
+	p := newProbedArchive(t)
+	p.archive = New(victorialogs.Start(t).URL, DefaultCluster, nil)
+	a, _ := startArchiver(t, ArchiverOptions{Archive: p.archive, Stream: p.stream, Own: attribution.Components([]string{proberUser})})
+	p.pass(1)
+	p.pass(2, mintEvent(0))
+	settled(t, p.stream)
+	archived := func() float64 {
+		return metrictest.Sum(t, a.options.Registerer.(prometheus.Gatherer), "mintlog_archive_acknowledged_total")
+	}
+	wait.True(t, func() bool { return archived() >= 2 })
+	assert.EqualValues(t, 2, archived(), "the mint and its seal")
+	for consumer, want := range map[stream.Consumer]int{stream.ProjectorEvents: 1, stream.ProjectorUnanswered: 0, stream.ProjectorIntents: 0} {
+		_, waiting, err := p.stream.Progress(t.Context(), consumer)
+		require.NoError(t, err)
+		assert.EqualValues(t, want, waiting, consumer)
+	}
 }
 
 func TestExportEnd(t *testing.T) {

@@ -61,3 +61,39 @@ func TestProbeTimeouts(t *testing.T) {
 		require.Equal(t, haveLost, len(coverage.JoinRuns(arrived)) > 1, "seed %d", seed)
 	}
 }
+
+func TestProbeNumbers(t *testing.T) {
+	var (
+		mu   sync.Mutex
+		sent []string
+	)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		if r.Method == http.MethodPatch {
+			sent = append(sent, r.Header.Get("Audit-ID"))
+		}
+		w.WriteHeader(http.StatusGatewayTimeout)
+	}))
+	defer server.Close()
+	p := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog", Interval: time.Minute}
+
+	t.Run("are not repeated after a failed update of the ConfigMap", func(t *testing.T) {
+		for range 2 {
+			stored := coverage.Probing{Series: 1, Sent: 7, SentAt: time.Now().Add(-p.Interval)}
+			require.Error(t, p.Advance(t.Context(), &stored, false))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		require.Equal(t, []string{
+			coverage.Probe{Series: 1, Number: 8, Opens: true, Closes: true}.AuditID(),
+			coverage.Probe{Series: 1, Number: 9, Unanswered: 1, Opens: true, Closes: true}.AuditID(),
+		}, sent)
+	})
+
+	t.Run("begin again after a long pause", func(t *testing.T) {
+		state := coverage.Probing{Series: 2, Sent: 7, Unanswered: 3, SentAt: time.Now().Add(-longestPause - time.Second)}
+		require.NoError(t, p.Advance(t.Context(), &state, false))
+		require.Equal(t, coverage.Probing{Series: state.SentAt.Unix(), SentAt: state.SentAt, Interval: p.Interval}, state)
+	})
+}
