@@ -1,6 +1,7 @@
 package main
 
 import (
+	"archive/tar"
 	"bytes"
 	"encoding/base64"
 	"fmt"
@@ -233,6 +234,80 @@ func TestLinksInDirectories(t *testing.T) {
 		assert.Equal(t, isCovered, err == nil, out)
 		assert.Equal(t, !isCovered, strings.Contains(out, "is a link"), out)
 	}
+}
+
+func TestLinkToADirectoryWithALongerName(t *testing.T) {
+	directory := filepath.Join(t.TempDir(), "logs")
+	require.NoError(t, os.Mkdir(directory, 0o700))
+	require.NoError(t, os.Mkdir(directory+"-old", 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(directory, "audit.log"), []byte(get+"\n"), 0o600))
+	require.NoError(t, os.Symlink(directory+"-old", filepath.Join(directory, "old")))
+	out, err := run(t, "who secret/orders-db -n shop --strict --log "+directory)
+	assert.Error(t, err)
+	assert.Contains(t, out, "is a link")
+}
+
+func TestLinksInArchives(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind      byte
+		target    string
+		isCovered bool
+	}{
+		"a hard link":         {tar.TypeLink, "logs/audit.log", true},
+		"a symbolic link":     {tar.TypeSymlink, "audit.log", true},
+		"the start of a name": {tar.TypeSymlink, "audit", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var archive strings.Builder
+			writer := tar.NewWriter(&archive)
+			require.NoError(t, writer.WriteHeader(&tar.Header{Name: "logs/audit.log", Size: int64(len(get) + 1)}))
+			fmt.Fprintln(writer, get)
+			require.NoError(t, writer.WriteHeader(&tar.Header{Name: "logs/link", Typeflag: c.kind, Linkname: c.target}))
+			require.NoError(t, writer.Close())
+			out, err := run(t, whoDB+" --strict", archive.String())
+			assert.Equal(t, c.isCovered, err == nil, out)
+		})
+	}
+}
+
+// Each list name takes another reader.
+func TestMissingPages(t *testing.T) {
+	cloudWatch := `{"logStreamName":"kube-apiserver-audit-1","message":` + quote(get) + "}"
+	for list, record := range map[string]string{"items": get, "events": cloudWatch, "results": get} {
+		for pages, isCovered := range map[string]bool{"0": true, "0 1 2": true, "1 0": true, "1": false, "0 2": false, "0 0 2": false} {
+			t.Run(list+" at the offsets "+pages, func(t *testing.T) {
+				var export string
+				for offset := range strings.FieldsSeq(pages) {
+					export += fmt.Sprintf("{\n \"offset\": %s,\n %q: [\n  %s\n ],\n \"limit\": 1\n}\n", offset, list, record)
+				}
+				out, err := run(t, whoDB+" --strict", export)
+				assert.Equal(t, isCovered, err == nil, out)
+				assert.Equal(t, !isCovered, strings.Contains(out, "lacks a page"), out)
+			})
+		}
+	}
+	t.Run("the first number", func(t *testing.T) {
+		out, err := run(t, whoDB+" --strict", `{"page":2,"results":[`+get+"]}\n")
+		assert.Error(t, err)
+		assert.Contains(t, out, "lacks a page")
+	})
+}
+
+func TestLineBreaksInTabSeparatedFields(t *testing.T) {
+	whole := "message\tobjectRef.name\n" + patch + "\torders-db\n" + get + "\torders-db\n"
+	t.Run("a cut last row keeps the others", func(t *testing.T) {
+		out, err := run(t, whoDB, whole+get[:200])
+		assert.ErrorContains(t, err, "may be incomplete")
+		assert.Contains(t, out, " ben ")
+	})
+	t.Run("a quoted line break adds no row", func(t *testing.T) {
+		e := auditlog.Refused(request(4, "mallory", "create", "", ""))
+		e.ObjectRef.Name = "a\nb"
+		export := "message\tobjectRef.name\n" + csvCell(get) + "\torders-db\n" + csvCell(auditlog.Line(e, "")) + "\t" + csvCell(e.ObjectRef.Name) + "\n"
+		out, err := run(t, whoDB, export)
+		assert.NoError(t, err)
+		assert.Contains(t, out, " ben ")
+	})
 }
 
 func TestClusterNamesOfStores(t *testing.T) {

@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"errors"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,4 +17,19 @@ func TestUnlessSwitchedNeedsEvidence(t *testing.T) {
 	r := s.command(t, "mint", "postgres-orders.app", "--yes", "--unless-switched")
 	assert.Equal(t, exitRefused, r.code, r.err)
 	assert.Len(t, s.requests(), 1, "nothing is minted")
+}
+
+func TestUnlessSwitchedRefusesBothLogins(t *testing.T) {
+	const record = `{"version":1,"active":{"credential":"orders.blue"},"previous":{"credential":"orders.green"}}`
+	for login, other := range map[string]string{"orders.blue": "orders.green", "orders.green": "orders.blue"} {
+		t.Run(login, func(t *testing.T) {
+			s := newServer(t)
+			s.answers["GET /api/v1/namespaces/tenant-acme/secrets"] = sends(200, `{"apiVersion":"meta.k8s.io/v1","kind":"PartialObjectMetadataList",
+				"items":[{"metadata":{"name":"orders-db","annotations":{"mintlog.github.io/switch":`+strconv.Quote(record)+`}}}]}`)
+			r := s.command(t, "mint", login, "--yes", "--unless-switched")
+			assert.Equal(t, exitConflict, r.code, r.err)
+			assert.Contains(t, r.err, "switch "+login+" "+other+" --to-secret orders-db")
+			assert.Len(t, s.requests(), 1, "nothing is minted")
+		})
+	}
 }

@@ -110,6 +110,50 @@ func TestSkippedLines(t *testing.T) {
 	}
 }
 
+func TestEscapedNames(t *testing.T) {
+	const name = "Al-B_7"
+	for i, character := range name {
+		var s script
+		s.send(sender{user: name}, "get", smtp, 200, "")
+		s.send(sender{user: "MARK"}, "create", ref("configmaps", "shop", "x"), 201, "")
+		escaped := fmt.Sprintf(`%s\u%04X%s`, name[:i], character, name[i+1:])
+		out, err := offline(t, strings.Replace(s.log(t), "MARK", escaped, 1), name)
+		require.NoError(t, err)
+		assert.Contains(t, out, "configmaps/x", escaped)
+	}
+}
+
+func TestSpellingWithoutTheMailDomain(t *testing.T) {
+	var s script
+	s.send(sender{user: "kim@corporation.example"}, "get", smtp, 200, "")
+	s.send(sender{user: "oidc:Kim"}, "create", ref("configmaps", "shop", "x"), 201, "")
+	out, err := offline(t, s.log(t), "kim@corporation.example")
+	require.NoError(t, err)
+	assert.Contains(t, out, "user/oidc:Kim")
+}
+
+func TestTornEventOfAnUnknownSender(t *testing.T) {
+	var s script
+	s.send(sender{user: "marianne"}, "list", ref("pods", "shop", ""), 200, "")
+	exec := newEvent(sender{user: "ops"}, at(1), "create", ref("pods/exec", "shop", "web"), 101)
+	exec.SourceIPs = []string{"192.0.2.1"}
+	line := logOf(t, exec)
+	for end, isClear := range map[string]bool{`"username":"`: false, `"ops"`: false, `"192.0.2.1"`: true} {
+		t.Run("after "+end, func(t *testing.T) {
+			require.Contains(t, line, end)
+			path := filepath.Join(t.TempDir(), "audit.log")
+			require.NoError(t, os.WriteFile(path, []byte(s.log(t)+line[:strings.Index(line, end)+len(end)]+"\n"), 0o600))
+			var out bytes.Buffer
+			c := Command(nil)
+			c.SetArgs([]string{"marianne", "--log", path})
+			c.SetOut(&out)
+			c.SetErr(&out)
+			assert.Equal(t, isClear, c.Execute() == nil, out.String())
+			assert.Equal(t, isClear, strings.Contains(out.String(), "Nothing to rotate."), out.String())
+		})
+	}
+}
+
 func TestShortAndForeignNames(t *testing.T) {
 	for _, name := range []string{"al", "İvan", "ömer@x.org", "李"} {
 		var s script
@@ -346,6 +390,13 @@ func TestSwitchedLogins(t *testing.T) {
 		byPlugin("create", credentialRef("shop", "queue.app", "mint"))
 		expect(t, "jane", `\AROTATE\nshop +secret/orders-db .*switched from an unknown login`)
 		expect(t, "ops", `switch OTHER_LOGIN db.green .*\n.* mint queue.app -n shop --unless-switched\n`)
+		for format, want := range map[string]string{
+			"csv":  `mint queue.app -n shop,.*mint queue.app -n shop --unless-switched\n`,
+			"json": `(?s)"command": ?"[^"]*mint queue.app -n shop".*"safeCommand": ?"[^"]*mint queue.app -n shop --unless-switched"`,
+		} {
+			out, _ := offline(t, s.log(t), "ops", "-o="+format)
+			assert.Regexp(t, want, out)
+		}
 	})
 	t.Run("the next command mints a login that was read before", func(t *testing.T) {
 		s = nil
