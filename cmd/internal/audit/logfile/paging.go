@@ -41,6 +41,8 @@ type paging struct {
 	reach     int64           // the most rows that a page's offset implies
 	totals    map[int64]int64 // how many pages have each; those of one query have the same
 	numbers   map[int64]bool  // of the pages
+	offsets   map[int64]bool  // of the pages
+	limit     int64           // the largest page size, if known
 	matched   int64           // the sum of Logs Insights' totals, whose results are not paged
 	hasToken  bool            // the last page names a next one
 	hasLimit  bool
@@ -70,7 +72,11 @@ func (p *paging) note(path, value string) {
 	case isCount && totalPath.MatchString(path):
 		p.add(paging{totals: map[int64]int64{count: 1}}, false)
 	case isCount && offsetPath.MatchString(path):
-		p.reach = max(p.reach, count+p.pageRows)
+		if p.reach = max(p.reach, count+p.pageRows); p.hasLimit || len(p.offsets) == 0 { // a queue has too many to keep
+			p.add(paging{offsets: map[int64]bool{count: true}}, false)
+		}
+	case isCount && limitPath.MatchString(path):
+		p.limit = max(p.limit, count)
 	case isCount && numberPath.MatchString(path):
 		p.add(paging{numbers: map[int64]bool{count: true}}, false)
 	case partialValue.MatchString(path + "=" + value):
@@ -124,13 +130,15 @@ func (p *paging) between(text []byte) {
 // add adds a section of the input.
 func (p *paging) add(section paging, isLast bool) {
 	if p.totals == nil {
-		p.totals, p.numbers = map[int64]int64{}, map[int64]bool{}
+		p.totals, p.numbers, p.offsets = map[int64]int64{}, map[int64]bool{}, map[int64]bool{}
 	}
 	p.rows, p.matched, p.reach = p.rows+section.rows, p.matched+section.matched, max(p.reach, section.reach)
 	for total, pages := range section.totals {
 		p.totals[total] += pages
 	}
 	maps.Copy(p.numbers, section.numbers)
+	maps.Copy(p.offsets, section.offsets)
+	p.limit = max(p.limit, section.limit)
 	p.hasLimit, p.isPartial = p.hasLimit || section.hasLimit, p.isPartial || section.isPartial
 	if isLast {
 		p.hasToken = section.hasToken
@@ -142,7 +150,7 @@ func (p *paging) shortfall(events int64) string {
 	switch rows, matched := max(p.rows, events), p.expectedRows(); {
 	case matched > rows:
 		return fmt.Sprintf("has %d of the %d records that its query matched", rows, matched)
-	case p.hasLimit && p.reach > rows, p.skipsNumber():
+	case p.hasLimit && p.reach > rows, p.skipsOffset(), p.skipsNumber():
 		return "lacks a page"
 	case p.hasToken:
 		return "ends with the token of a next page"
@@ -164,6 +172,18 @@ func (p *paging) expectedRows() int64 {
 		}
 	}
 	return expected
+}
+
+// skipsOffset reports whether a page starts beyond the furthest row that the earlier pages can have.
+func (p *paging) skipsOffset() bool {
+	var next int64
+	for _, offset := range slices.Sorted(maps.Keys(p.offsets)) {
+		if p.limit > 0 && offset > next {
+			return true
+		}
+		next = offset + p.limit
+	}
+	return false
 }
 
 // skipsNumber allows the first page to be 0 or 1.

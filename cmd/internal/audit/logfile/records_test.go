@@ -35,7 +35,7 @@ func TestStreamCrossesItsWindow(t *testing.T) {
 	require.NoError(t, reader.stream(iotest.HalfReader(strings.NewReader(text))))
 	require.NoError(t, refusal)
 	require.Equal(t, events, found)
-	require.Equal(t, paging{rows: events + 1, totals: map[int64]int64{99: 1}, numbers: map[int64]bool{}, hasToken: true}, reader.paging)
+	require.Equal(t, paging{rows: events + 1, totals: map[int64]int64{99: 1}, numbers: map[int64]bool{}, offsets: map[int64]bool{}, hasToken: true}, reader.paging)
 	require.ErrorIs(t, reader.stream(io.MultiReader(strings.NewReader("{}"), iotest.ErrReader(os.ErrClosed))), os.ErrClosed)
 	require.ErrorIs(t, reader.stream(strings.NewReader(strings.Repeat(`{"a":`, 1000))), errTooDeep)
 }
