@@ -34,6 +34,7 @@ type filter struct {
 	texts         []string // of words
 	bareAlso      [][]byte // the words of also, without quotes
 	alsoAfterVerb bool
+	hasName       bool
 }
 
 // searchable allows the quotes, as they are or escaped, that delimit a short word.
@@ -47,7 +48,7 @@ func newFilter(s *Selection) *filter {
 	for _, word := range s.Also {
 		bareAlso = append(bareAlso, bytes.Trim([]byte(word), `"\`))
 	}
-	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, s.Words, bareAlso, s.AlsoAfterVerb}
+	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, s.Words, bareAlso, s.AlsoAfterVerb, s.Name != ""}
 }
 
 // hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
@@ -150,7 +151,8 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 		return false
 	}
 	if !p.Mismatch || starts > 0 || bare[0] == '{' && !isOneValue(text) || slices.ContainsFunc(eventMembers, func(m string) bool { return count(m) > 0 }) {
-		return mentions || count(`","verb":"`) < max(starts, 1)
+		lostSender := f.hasName && count(`"sourceIPs"`) < max(starts, 1) // which follows the user and the impersonated user
+		return mentions || lostSender || count(`","verb":"`) < max(starts, 1)
 	}
 	return mentions && (secretPath.Match(bare) || respelledEvent.Match(bare))
 }
