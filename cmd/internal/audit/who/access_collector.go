@@ -11,6 +11,9 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
+// manyRows distinct requests take up to 100 MiB.
+const manyRows = 30_000
+
 // An AccessQuery selects requests for a Secret.
 type AccessQuery struct {
 	Namespace, Name string    // an empty namespace is any; the name can be a pattern
@@ -18,8 +21,9 @@ type AccessQuery struct {
 	Verbs           []string  // empty is any
 	Denied          bool      // refused requests instead of the others
 	Sender          func(*event.Event) bool
-	EveryAddress    bool // keep a row for each address, up to MaxExtraAddresses
-	MaxRows         int  // bounds the distinct requests, each of which takes about 1 KiB; 0 is unbounded
+	EveryAddress    bool   // keep a row for each address, up to MaxExtraAddresses
+	MaxRows         int    // bounds the distinct requests; 0 is unbounded
+	Large           func() // is called once there are more than manyRows of them; it may be nil
 }
 
 // An AccessRow is one request, or repeats of one request by the same user from the same address and program. Its details are
@@ -100,7 +104,10 @@ func (c *Collector) Add(request *audit.Request) {
 	if r.Cluster = request.Cluster; audit.IsPattern(q.Name) {
 		r.Secret = secretOf(e)
 	}
-	c.rows.add(r)
+	if c.rows.add(r); len(c.rows.groups) > manyRows && q.Large != nil {
+		q.Large()
+		q.Large = nil
+	}
 }
 
 func newRow(e *event.Event, secret string) AccessRow {

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"unique"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -22,11 +23,17 @@ const (
 )
 
 type groupKey struct {
-	actor                                     attribution.Actor
-	access                                    audit.Access
-	effect                                    attribution.Effect
-	cluster, namespace, secret, verb, program string
-	code                                      int
+	kind              unique.Handle[requestKind]
+	namespace, secret string
+}
+
+// A requestKind is what the requests for many Secrets share.
+type requestKind struct {
+	actor                  attribution.Actor
+	access                 audit.Access
+	effect                 attribution.Effect
+	cluster, verb, program string
+	code                   int
 }
 
 // A group is the repeats of a request from one address, or from many.
@@ -55,14 +62,17 @@ type folder struct {
 
 func keyOf(r *AccessRow) groupKey {
 	program, _, _ := strings.Cut(r.UserAgent, "/")
-	return groupKey{r.Actor(), r.Access, r.Effect, r.Cluster, r.Namespace, r.Secret, r.Verb, program, r.Code}
+	return groupKey{unique.Make(requestKind{r.Actor(), r.Access, r.Effect, r.Cluster, r.Verb, program, r.Code}), r.Namespace, r.Secret}
 }
 
 func (f *folder) add(r AccessRow) {
-	// The strings of an event are slices of its whole line.
-	for _, s := range []*string{&r.Namespace, &r.Secret, &r.Verb, &r.Who, &r.ActingAs, &r.Person, &r.Token, &r.Pod, &r.Address, &r.UserAgent, &r.Selector, &r.AuditID} {
-		*s = strings.Clone(*s)
+	// The strings of an event are slices of its whole line. Most have few values, so rows share a copy.
+	for _, s := range []*string{&r.Namespace, &r.Verb, &r.Who, &r.ActingAs, &r.Person, &r.Token, &r.Pod, &r.Address, &r.UserAgent, &r.Selector} {
+		if *s != "" {
+			*s = unique.Make(*s).Value()
+		}
 	}
+	r.Secret, r.AuditID = strings.Clone(r.Secret), strings.Clone(r.AuditID)
 	key := keyOf(&r)
 	groups := f.groups[key]
 	i := slices.IndexFunc(groups, func(g *group) bool { return g.folded.ManyAddresses || g.folded.Address == r.Address })
@@ -148,6 +158,11 @@ func (r *AccessRow) merge(other AccessRow) {
 }
 
 func (f *folder) all() (rows []AccessRow) {
+	count := 0
+	for g := range f.allGroups() {
+		count += max(len(g.each), 1)
+	}
+	rows = slices.Grow(rows, count) // growing in steps takes more memory than the groups
 	for g := range f.allGroups() {
 		if rows = append(rows, g.each...); g.each == nil {
 			rows = append(rows, g.folded)
