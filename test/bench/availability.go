@@ -16,9 +16,6 @@ const (
 	rollingAccounts = 200 // an account takes twenty mints in quick succession
 	brokerRounds    = 3
 	eventsStream    = "MINTLOG_EVENTS"
-
-	idleSettling = 45 * time.Second
-	idleTime     = 60 * time.Second
 )
 
 // availability runs two of each part around a JetStream cluster of three, restarts all of them under mints, and takes the
@@ -95,35 +92,4 @@ func untilAttributed(ctx context.Context, house *ha.House, credential string, en
 		return 0, err
 	}
 	return took, house.NATS.AwaitReplicas(ctx, eventsStream)
-}
-
-// idle measures "mintlog all" with a thousand accounts while nothing happens.
-func (b *bencher) idle(ctx context.Context) (figures []figure, err error) {
-	own, all, err := b.alone(ctx, sandbox.Options{}, "idle", accounts/20)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, own.sandbox.Stop()) }()
-	for n := range 19 {
-		if _, err := own.sandbox.InstallRelease(ctx, sandbox.TenantAcme, "Postgres", fmt.Sprint("idle", n), sandbox.Values(sandbox.Users(accounts/20)...)); err != nil {
-			return nil, err
-		}
-	}
-	if err := errors.Join(own.sandbox.AwaitAccounts(ctx, sandbox.TenantAcme, accounts), pause(ctx, idleSettling)); err != nil {
-		return nil, err
-	}
-	before, err := cpuOf(all.PID())
-	if err != nil {
-		return nil, err
-	}
-	if err := pause(ctx, idleTime); err != nil {
-		return nil, err
-	}
-	after, failed := cpuOf(all.PID())
-	resident, err := memory(all.PID(), "VmRSS")
-	what := fmt.Sprintf("mintlog all with %d accounts, idle for %s", accounts, idleTime)
-	return []figure{
-		{what + ": resident memory", mib(resident), "-", "-", "≤ 150 MiB"},
-		{what + ": share of one core", fmt.Sprintf("%.2f %%", 100*(after-before).Seconds()/idleTime.Seconds()), "-", "-", "≤ 2 %"},
-	}, errors.Join(failed, err)
 }

@@ -119,8 +119,11 @@ func cpuOf(pid int) (time.Duration, error) {
 }
 
 // memory is a size of a process from /proc/<pid>/status ("VmRSS", "VmHWM" for the most it ever was), in bytes.
-func memory(pid int, field string) (float64, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+func memory(pid int, field string) (float64, error) { return procSize(pid, "status", field) }
+
+// procSize returns a size in a file of /proc/<pid>, in bytes.
+func procSize(pid int, file, field string) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0, err
 	}

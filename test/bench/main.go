@@ -89,7 +89,7 @@ var scenarios = []scenario{
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},
 	{"availability", "rolling restarts of everything under mints, and the loss of the stream's leader", (*bencher).availability},
 	{"vault", "a PostgreSQL password rotation, compared with Vault", (*bencher).vault},
-	{"idle", "mintlog all with 1,000 accounts while nothing happens", (*bencher).idle},
+	{"idle", "the modes all and parts with 1,000 accounts while nothing happens", (*bencher).idle},
 	{"mint", "a mint through kube-apiserver", (*bencher).mint},
 	{"mintsteps", "the steps of a mint, each timed alone", (*bencher).mintSteps},
 	{"attribution", "from a mint to the name in the view", (*bencher).attribution},
