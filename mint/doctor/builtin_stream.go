@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
 // hasBuiltInStream is false also if the pods cannot be listed, which the pods check reports.
@@ -26,17 +28,31 @@ func (d *Doctor) judgeOwnEnrollment(c *cluster) []Finding {
 	return nil
 }
 
-// judgeFormerServiceAccounts reports the enrollments that a change of mode has left with another ServiceAccount of mintlog.
-func (d *Doctor) judgeFormerServiceAccounts(c *cluster) []Finding {
-	isFormer := func(other string) bool { return strings.HasPrefix(other, "serviceaccount "+d.Identities.Namespace+"/") }
-	var namespaces []string
+// isFormerServiceAccount reports whether another subject of an enrollment is in mintlog's namespace, as after a change of mode.
+func (d *Doctor) isFormerServiceAccount(other string) bool {
+	return strings.HasPrefix(other, "serviceaccount "+d.Identities.Namespace+"/")
+}
+
+// awaitsRebinding is true if the admission policies ignore a namespace, because its enrollment names a former mint server.
+func (d *Doctor) awaitsRebinding(e enrolment.Enrolment) bool {
+	return !e.Mint && slices.ContainsFunc(e.Others, d.isFormerServiceAccount)
+}
+
+func (d *Doctor) judgeFormerServiceAccounts(c *cluster) (findings []Finding) {
+	const rebind = "mintlog enroll --existing, with --add while you may still roll back"
+	var unprotected, leftOver []string
 	for _, e := range c.enrolled {
-		if slices.ContainsFunc(e.Others, isFormer) {
-			namespaces = append(namespaces, e.Namespace)
+		if d.awaitsRebinding(e) {
+			unprotected = append(unprotected, e.Namespace)
+		} else if slices.ContainsFunc(e.Others, d.isFormerServiceAccount) {
+			leftOver = append(leftOver, e.Namespace)
 		}
 	}
-	if len(namespaces) == 0 {
-		return nil
+	if len(unprotected) > 0 {
+		findings = append(findings, fail(rebind, "enrolled for former ServiceAccounts, and so neither served nor protected by the admission policies: %s", some(unprotected)))
 	}
-	return []Finding{warn("mintlog enroll --existing, with --add while you may still roll back", "enrollments name ServiceAccounts that mintlog does not use for them in: %s", some(namespaces))}
+	if len(leftOver) > 0 {
+		findings = append(findings, warn(rebind, "enrollments name ServiceAccounts that mintlog does not use for them in: %s", some(leftOver)))
+	}
+	return findings
 }

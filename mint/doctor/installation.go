@@ -96,7 +96,12 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 	var whole, idle, never, both []string
 	in := map[string]bool{}
 	for _, e := range c.enrolled {
+		if d.awaitsRebinding(e) {
+			in[e.Namespace] = true
+			continue
+		}
 		in[e.Namespace] = e.Mint || e.Accounts || e.ByName
+		e.Others = slices.DeleteFunc(slices.Clone(e.Others), d.isFormerServiceAccount)
 		findings = append(findings, judgeEnrolment(e)...)
 		if !e.Mint || !e.Accounts {
 			continue
