@@ -10,6 +10,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/cmd/internal/gitops"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/enrolment"
@@ -44,6 +45,10 @@ func (f *enrolFlags) rebindExisting(c *cobra.Command, keepFormer bool) error {
 			continue
 		}
 		fmt.Fprintf(c.OutOrStdout(), "%s: rolebinding %s %s%s\n", binding.Namespace, printable.Escape(binding.Name), done, f.note())
+		if manager := gitops.Manager(&binding); manager != "" && done == "updated" {
+			fmt.Fprintf(c.ErrOrStderr(), "warning: %s manages the rolebinding %s in %s and will restore it: change its subjects in its source too\n",
+				manager, printable.Escape(binding.Name), binding.Namespace)
+		}
 	}
 	if !found {
 		fmt.Fprintln(c.ErrOrStderr(), "no namespace is enrolled")

@@ -1,12 +1,16 @@
 package admin
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/mint/enrolment"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
 func TestReboundSubjects(t *testing.T) {
@@ -38,5 +42,43 @@ func TestReboundSubjects(t *testing.T) {
 			assert.Equal(t, c.after, subjects)
 			assert.Equal(t, c.after != nil, enrolls)
 		})
+	}
+}
+
+func TestEnrollExisting(t *testing.T) {
+	t.Parallel()
+	cluster := sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true})
+	require.NoError(t, cluster.AddNamespace(t.Context(), "shop"))
+	require.NoError(t, cluster.ApplyManifest(t.Context(), "shop", []byte(`
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: mintlog-mint, labels: {kustomize.toolkit.fluxcd.io/name: tenants}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mintlog-mint}
+subjects: [{kind: ServiceAccount, namespace: mintlog, name: mintlog}]
+`)))
+	const reverted = "Flux manages the rolebinding mintlog-mint in shop and will restore it"
+	for _, step := range []struct {
+		flags, subjects string
+		warns           bool
+	}{
+		{"--dry-run", "mintlog", true},
+		{"--add", "mintlog mint", true},
+		{"--add", "mintlog mint", false},
+		{"", "mint", true},
+	} {
+		var printed strings.Builder
+		root := program()
+		root.SetOut(&printed)
+		root.SetErr(&printed)
+		root.SetArgs(append(strings.Fields("enroll --existing "+step.flags), "--kubeconfig="+cluster.Kubeconfig(sandbox.ClusterAdmin, 0)))
+		require.NoError(t, root.ExecuteContext(t.Context()))
+		assert.Equal(t, step.warns, strings.Contains(printed.String(), reverted), "%s: %s", step.flags, &printed)
+		binding, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).RbacV1().RoleBindings("shop").Get(t.Context(), enrolment.MintRole, metav1.GetOptions{})
+		require.NoError(t, err)
+		var names []string
+		for _, subject := range binding.Subjects {
+			names = append(names, subject.Name)
+		}
+		assert.Equal(t, step.subjects, strings.Join(names, " "), step.flags)
 	}
 }
