@@ -167,5 +167,13 @@ func TestEnrollAccounts(t *testing.T) {
 		accounts := strings.Split("orders."+strings.Join(sandbox.Users(room+1), ",orders."), ",")
 		assert.NoError(s, s.grant(accounts[:room]...))
 		assert.ErrorContains(s, s.grant(accounts...), "the limit is 1000")
+
+		// A chart or GitOps tool can exceed the limit, and removing accounts is the way back.
+		secrets, err := namedaccess.SecretNames(append(accounts, "orders.extra"), accountsecret.Name)
+		require.NoError(s, err)
+		roles, _ := namedaccess.Objects(s.name, secrets, rbacv1.Subject{}, rbacv1.Subject{}, rbacv1.Subject{})
+		_, err = s.Client.RbacV1().Roles(s.name).Update(s.Context(), roles[0], metav1.UpdateOptions{})
+		require.NoError(s, err)
+		assert.NoError(s, s.grant(accounts...))
 	})
 }

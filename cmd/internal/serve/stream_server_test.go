@@ -194,6 +194,23 @@ func TestStreamServer(t *testing.T) {
 		wait.For(t, func() error { return ingest.Publish(t.Context(), events) })
 	})
 
+	t.Run("gives a replaced CA to every user", func(t *testing.T) {
+		f := newStreamFixture(t)
+		f.generate()
+		emptied := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "mintlog-stream-ca"}}
+		_, err := f.options.Client.CoreV1().Secrets("mintlog").Update(t.Context(), emptied, metav1.UpdateOptions{})
+		require.NoError(t, err)
+		f.generate()
+		defer f.serve()()
+		for _, user := range streamUsers {
+			key, err := nats.NkeyOptionFromSeed(f.file(user, "nkey"))
+			require.NoError(t, err)
+			conn, err := nats.Connect(f.url(), key, nats.RootCAs(f.file(user, "ca.crt")))
+			require.NoError(t, err, user)
+			conn.Close()
+		}
+	})
+
 	t.Run("rejects a wrong users file", func(t *testing.T) {
 		f := newStreamFixture(t)
 		f.generate()
