@@ -33,8 +33,6 @@ func TestBuiltInStreamOutages(t *testing.T) {
 	i := newInstallation(t)
 	second := i.StartSecondAPIServer(t, secondLog)
 	i.addValues(t, "ingest: {extraArgs: [--audit-log="+secondLog+"]}")
-	// On two cores, a mint can take longer than the default delay while every pod is being replaced.
-	i.addValues(t, "mint: {shutdownDelay: 25s}")
 	i.installWithBuiltInStream(t)
 
 	i.step(t, "under load", func(t *testing.T) {
@@ -72,6 +70,13 @@ func TestBuiltInStreamStartsLate(t *testing.T) {
 func TestBuiltInStreamRecovery(t *testing.T) {
 	i := newInstallation(t)
 	i.installWithBuiltInStream(t)
+	i.step(t, "reinstall", func(t *testing.T) {
+		before := i.Eventually(t, publicKeys)
+		i.follow(t, "guides/install.md", "Uninstall")
+		i.follow(t, "guides/install.md", "Install")
+		i.mint(t)
+		require.Equal(t, before, i.do(t, publicKeys))
+	})
 	i.step(t, "deleted Secrets", func(t *testing.T) {
 		i.do(t, "kubectl delete secret mintlog-stream-ingest mintlog-stream-ca --namespace mintlog")
 		i.follow(t, "guides/recover-from-a-loss.md", "Replace a key of the built-in stream")
