@@ -57,8 +57,9 @@ func TestEachShapeIsWellFormed(t *testing.T) {
 
 // A workload is what the chart runs.
 type workload struct {
-	name string
-	pod  corev1.PodSpec
+	name   string
+	pod    corev1.PodSpec
+	labels map[string]string // of the pod
 }
 
 func workloads(t *testing.T, text []byte) []workload {
@@ -86,7 +87,7 @@ func workloads(t *testing.T, text []byte) []workload {
 		if err := json.Unmarshal(text, &of); err != nil {
 			return err
 		}
-		all = append(all, workload{of.Metadata.Name, of.Spec.Template.Spec})
+		all = append(all, workload{of.Metadata.Name, of.Spec.Template.Spec, of.Spec.Template.Labels})
 		return nil
 	}))
 	require.NotEmpty(t, all)

@@ -7,10 +7,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
@@ -57,6 +60,53 @@ func TestBuiltInStreamMounts(t *testing.T) {
 			}
 			assert.Equal(t, c.want, got)
 		})
+	}
+}
+
+// renderedObjects returns the objects of a kind whose names have a prefix.
+func renderedObjects[T any](t *testing.T, manifest []byte, kind, prefix string) (objects []T) {
+	t.Helper()
+	require.NoError(t, documents(manifest, func(found metav1.TypeMeta, document []byte) error {
+		if found.Kind != kind {
+			return nil
+		}
+		var object T
+		err := unmarshal(document, &object)
+		if strings.HasPrefix(any(&object).(metav1.Object).GetName(), prefix) {
+			objects = append(objects, object)
+		}
+		return err
+	}))
+	require.NotEmpty(t, objects, "%s %s", kind, prefix)
+	return objects
+}
+
+func TestBuiltInStreamKeepsTheVolumeOfModeAll(t *testing.T) {
+	manifest := render(t, "--set", withArchive+",all.runAsUser=1234")
+	stream := renderedObjects[appsv1.StatefulSet](t, manifest, "StatefulSet", "mintlog")[0].Spec.Template
+	job := renderedObjects[batchv1.Job](t, manifest, "Job", "mintlog-signing-key")[0].Spec.Template.Spec
+
+	assert.EqualValues(t, 1234, *stream.Spec.SecurityContext.RunAsUser, "the owner of the files")
+	assert.EqualValues(t, 1234, *job.SecurityContext.RunAsUser, "the owner of the files")
+	assert.Equal(t, "state-mintlog-0", job.Volumes[0].PersistentVolumeClaim.ClaimName)
+	assert.Contains(t, job.Containers[0].Args, "--import="+job.Containers[0].VolumeMounts[0].MountPath+"/archive.key")
+}
+
+func TestServiceSelectors(t *testing.T) {
+	for name, values := range shapes(t) {
+		manifest := render(t, "--values", values)
+		all := workloads(t, manifest)
+		for _, service := range renderedObjects[corev1.Service](t, manifest, "Service", "mintlog") {
+			var selected []string
+			for _, w := range all {
+				if labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(w.labels)) {
+					for _, port := range w.pod.Containers[0].Ports {
+						selected = append(selected, port.Name)
+					}
+				}
+			}
+			assert.Contains(t, selected, service.Spec.Ports[0].TargetPort.String(), "%s: %s", name, service.Name)
+		}
 	}
 }
 
@@ -149,5 +199,24 @@ func TestBuiltInStreamKeys(t *testing.T) {
 		require.NoError(t, client.CoreV1().Secrets(sandbox.Namespace).Delete(t.Context(), "mintlog-stream-ingest", metav1.DeleteOptions{}))
 		i.install("--set", withArchive)
 		assert.Equal(t, "secret mintlog-stream-ingest updated\nsecret mintlog-stream-users updated\n", runJob())
+	})
+}
+
+func TestRollbackKeepsTheSigningKeyOfAJob(t *testing.T) {
+	withEachHelm(t, func(t *testing.T, u helmUser) {
+		const key = "kubectl get secret mintlog-archive-key -o jsonpath={.data.key}"
+		require.NoError(t, emptyCluster().ApplyManifest(t.Context(), sandbox.Namespace, []byte(`
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: state-mintlog-0}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 30Gi}}}`)))
+		u.run("kubectl delete secret/mintlog-archive-key --ignore-not-found")
+		u.run("kubectl delete serviceaccounts --all") // the sandbox has created those of mode parts
+		u.run("helm install" + currentChart + " --set " + withArchive)
+		require.Empty(t, u.run(key), "with a volume, the Job provides the key")
+		u.run(`kubectl patch secret mintlog-archive-key --patch {"data":{"key":"a2V5"}}`)
+		u.run("helm upgrade" + currentChart + " --reuse-values")
+		u.run("helm rollback mintlog")
+		assert.Equal(t, "a2V5", u.run(key))
 	})
 }
