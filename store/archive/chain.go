@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ type chain struct {
 	sequence uint64
 	since    time.Time
 	heads    Heads
-	recent   map[string]uint64 // events of the last batches, with the batch's sequence
+	recent   map[identityDigest]uint64 // events of the last batches, with the batch's sequence
 
 	provenFrom time.Time // see ProvenFrom
 	// requiredFrom is the time from which a change row needs probes: when the chain began, or the first series of probes
@@ -52,6 +53,14 @@ type chain struct {
 	checked       checkedDays
 	sealedPeriods []period // of the batches that the deriver has not seen
 	continuous    bool     // the deriver has seen all other batches since it last began on the whole archive
+}
+
+// An identityDigest replaces the identity of a row in memory, where a burst leaves half a million of them.
+type identityDigest [16]byte
+
+func digestIdentity(identity string) identityDigest {
+	sum := sha256.Sum256([]byte(identity))
+	return identityDigest(sum[:16])
 }
 
 // The form of batch and series IDs.
@@ -72,7 +81,7 @@ func (c *chain) append(ctx context.Context, entries []entry) error {
 		}
 	}
 	for len(entries) > 0 {
-		entries = slices.DeleteFunc(entries, func(e entry) bool { _, ok := c.recent[e.identity]; return ok })
+		entries = slices.DeleteFunc(entries, func(e entry) bool { _, ok := c.recent[digestIdentity(e.identity)]; return ok })
 		var some []entry // of one day
 		for _, e := range entries {
 			if e.day() == entries[0].day() {
@@ -128,7 +137,7 @@ func (c *chain) follow(ctx context.Context) error {
 	_, last, err := c.stream.LastBatch(ctx)
 	if errors.Is(err, stream.ErrNotFound) {
 		c.continuous, c.derived, c.sealedPeriods = c.continuous && c.sequence == 0, change.Span{}, nil
-		c.sequence, c.since, c.heads, c.checked, c.recent = 0, time.Time{}, nil, nil, map[string]uint64{}
+		c.sequence, c.since, c.heads, c.checked, c.recent = 0, time.Time{}, nil, nil, map[identityDigest]uint64{}
 		c.requiredFrom = earliestKnown(c.requiredFrom, time.Now().UTC())
 		return nil
 	}
@@ -136,7 +145,7 @@ func (c *chain) follow(ctx context.Context) error {
 		return err
 	}
 	if last < c.sequence || c.recent == nil { // the stream was made anew, or this is the first look
-		c.sequence, c.recent = last-min(last, remembered), map[string]uint64{}
+		c.sequence, c.recent = last-min(last, remembered), map[identityDigest]uint64{}
 		c.continuous, c.sealedPeriods = false, nil
 	}
 	for sequence := c.sequence + 1; sequence <= last; sequence++ {
@@ -174,10 +183,10 @@ func (c *chain) advance(sequence uint64, e envelope, identities []string) {
 		}
 	}
 	for _, id := range identities {
-		c.recent[id] = sequence
+		c.recent[digestIdentity(id)] = sequence
 	}
 	if sequence%32 == 0 {
-		maps.DeleteFunc(c.recent, func(_ string, of uint64) bool { return of+remembered < sequence })
+		maps.DeleteFunc(c.recent, func(_ identityDigest, of uint64) bool { return of+remembered < sequence })
 	}
 }
 

@@ -54,7 +54,7 @@ func (c *chain) appendChangeEntries(ctx context.Context, entries []entry, settle
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for size := len(entries); ; {
-		if entries = slices.DeleteFunc(entries, func(e entry) bool { return c.recent[e.identity] > settled }); len(entries) == 0 {
+		if entries = slices.DeleteFunc(entries, func(e entry) bool { return c.recent[digestIdentity(e.identity)] > settled }); len(entries) == 0 {
 			return nil
 		}
 		size = min(size, len(entries))

@@ -5,6 +5,8 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"os"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -20,6 +22,9 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
+// archiverGCPercent halves the heap's headroom. In a burst the heap is mostly digests, which the collector need not scan.
+const archiverGCPercent = 50
+
 func archiveCommand() *cobra.Command {
 	where, archive, keyFile, deadline := &connect.NATSFlags{}, &connect.ArchiveFlags{}, "", attribution.DefaultDeadline
 	c := running(&cobra.Command{
@@ -34,6 +39,9 @@ It requires --nats and --victorialogs.`,
 		s, err := where.Open(ctx, p.Session)
 		if err != nil {
 			return nil, err
+		}
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(archiverGCPercent)
 		}
 		return archiveParts(p, archive, s, keyFile, deadline)
 	}, where, archive)
