@@ -55,14 +55,14 @@ func TestDockerfiles(t *testing.T) {
 				require.NotEqual(t, -1, i, "there is no package %s", program)
 				for _, dependency := range append(slices.Clone(all[i].Deps), module+program) {
 					if directory, ours := strings.CutPrefix(dependency, module); ours {
-						top, _, _ := strings.Cut(directory, "/")
-						needed[top] = true
+						needed[directory] = true
 					}
 				}
 			}
-			for top := range needed {
-				assert.Contains(t, inContext, top, ".dockerignore excludes it")
-				assert.True(t, slices.Contains(copied, top) || slices.Contains(copied, "."), "COPY %s is missing", top)
+			for source := range needed {
+				includes := func(entry string) bool { return entry == "." || strings.HasPrefix(source+"/", entry+"/") }
+				assert.True(t, slices.ContainsFunc(inContext, includes), ".dockerignore excludes %s", source)
+				assert.True(t, slices.ContainsFunc(copied, includes), "no COPY includes %s", source)
 			}
 		})
 	}
