@@ -164,10 +164,27 @@ func (c *rowCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	c.Add(int64(bytes.Count(body, []byte(`"auditID":`)) + bytes.Count(body, []byte(`"audit_id":`))))
-	buffered := *response
-	buffered.Body = io.NopCloser(bytes.NewReader(body))
-	return &buffered, err
+	response.Body = &countedBody{ReadCloser: response.Body, counter: c}
+	return response, nil
+}
+
+// A countedBody holds only the current line, so that counting adds nothing to the memory that is measured.
+type countedBody struct {
+	io.ReadCloser
+	counter *rowCounter
+	line    []byte
+}
+
+func (b *countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	for part := range bytes.Lines(p[:n]) {
+		if b.line = append(b.line, part...); !bytes.HasSuffix(part, []byte("\n")) {
+			continue
+		}
+		if bytes.Contains(b.line, []byte(`"auditID":`)) || bytes.Contains(b.line, []byte(`"audit_id":`)) {
+			b.counter.Add(1)
+		}
+		b.line = b.line[:0]
+	}
+	return n, err
 }
