@@ -23,7 +23,8 @@ func TestCoverageAfterSilencedIngestAndChangedPolicy(t *testing.T) {
 
 	unlogged, err := h.play(ctx, "unlogged", written([]Fault{{Kind: changePolicy, Of: apiserver(1)}}))
 	require.NoError(t, err)
-	assert.Equal(t, Verdict{Checked: 1, Who: whoCount{FromHistory: 1}}, h.settle(ctx, unlogged, 2*time.Minute))
+	// The other kube-apiserver logs the commit, so who lists that, and no row from the history.
+	assert.Equal(t, Verdict{Checked: 1, Who: whoCount{NotCovered: 1}}, h.settle(ctx, unlogged, 2*time.Minute))
 
 	found := newTable()
 	require.NoError(t, h.last(ctx, found))

@@ -34,7 +34,7 @@ func quickstart(t *testing.T) {
 			"kubectl wait apiservice": func() { startPod(t) }, // there is no kubelet
 			"kubectl port-forward":    nil,                    // the sandbox's VictoriaLogs
 		})
-		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantAcme, sandbox.TenantBeta)
+		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantRootNamespace, sandbox.TenantAcme, sandbox.TenantBeta)
 		require.NoError(t, err, out)
 		require.NoError(t, cluster.AwaitFirstSight(t.Context(), "Postgres"))
 		layApplication(t, sandbox.TenantAcme, "orders")
