@@ -15,6 +15,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/mint/accountsecret"
 )
 
 // targetLookupTimeout keeps a warning from delaying an urgent revoke.
@@ -78,7 +79,7 @@ func (c *client) refuseSwitched(ctx context.Context, a call) error {
 			continue
 		}
 		other := "OTHER_LOGIN"
-		if i := slices.IndexFunc(logins, func(name string) bool { return name != a.credential }); i >= 0 {
+		if i := slices.IndexFunc(logins, func(name string) bool { return name != a.credential && isCredentialName(name) }); i >= 0 {
 			other = logins[i]
 		}
 		command := cli.Suggest(nil, "kubectl", "credentials", "switch", a.credential, other, "--to-secret", secret.Name, "-n", c.namespace, "--leaked", a.credential)
@@ -88,4 +89,12 @@ func (c *client) refuseSwitched(ctx context.Context, a call) error {
 		}
 	}
 	return nil
+}
+
+// isCredentialName guards a suggested command. Anyone who can write a Secret chooses the names in its annotation, and could
+// otherwise add a flag such as --server.
+func isCredentialName(name string) bool {
+	release, user, hasUser := accountsecret.SplitCredential(name)
+	_, err := accountsecret.Name(release, user)
+	return hasUser && err == nil
 }

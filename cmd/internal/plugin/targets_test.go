@@ -33,3 +33,17 @@ func TestUnlessSwitchedRefusesBothLogins(t *testing.T) {
 		})
 	}
 }
+
+func TestUnlessSwitchedSuggestsOnlyCredentialNames(t *testing.T) {
+	for _, name := range []string{"--server=https://example.org", "-sorders.green", "orders.green --as=root", "green"} {
+		t.Run(name, func(t *testing.T) {
+			record := `{"active":{"credential":"orders.blue"},"previous":{"credential":"` + name + `"}}`
+			s := newServer(t)
+			s.answers["GET /api/v1/namespaces/tenant-acme/secrets"] = sends(200, `{"apiVersion":"meta.k8s.io/v1","kind":"PartialObjectMetadataList",
+				"items":[{"metadata":{"name":"orders-db","annotations":{"mintlog.github.io/switch":`+strconv.Quote(record)+`}}}]}`)
+			r := s.command(t, "mint", "orders.blue", "--yes", "--unless-switched")
+			assert.Equal(t, exitConflict, r.code, r.err)
+			assert.Contains(t, r.err, "switch orders.blue OTHER_LOGIN --to-secret orders-db")
+		})
+	}
+}
