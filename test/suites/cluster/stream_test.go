@@ -45,11 +45,27 @@ func TestBuiltInStreamOutages(t *testing.T) {
 		i.breakPod(t, "helm")
 		i.do(t, "kubectl create namespace doomed; kubectl delete namespace doomed --timeout 2m")
 		i.do(t, "kubectl credentials revoke orders.reports --namespace tenant-demo --as jane --yes")
+		i.switchTwice(t)
 		i.do(t, "kubectl get pod mintlog-0 --namespace mintlog | grep ErrImageNeverPull")
 		i.do(t, "helm rollback mintlog --namespace mintlog")
 		i.awaitAPI(t)
 		load.finish(t, i)
 	})
+}
+
+// switchTwice fills a Secret in a new namespace, and then moves it to the other login.
+func (i *installation) switchTwice(t *testing.T) {
+	t.Helper()
+	const switchLogins = "kubectl credentials switch db.blue db.green --to-secret db --namespace rotated --settle 1s --timeout 2m"
+	const username = "kubectl get secret db --namespace rotated -o jsonpath='{.data.username}' | grep ."
+	i.do(t, "kubectl create namespace rotated; mintlog enroll rotated")
+	i.Apply(t, "apiVersion: mintlog.github.io/v1alpha1\nkind: AccountSet\nmetadata: {name: db, namespace: rotated}\n"+
+		"spec: {kind: Postgres, users: {blue: {}, green: {}}}")
+	i.Eventually(t, "kubectl get credential db.blue db.green --namespace rotated")
+	i.do(t, switchLogins)
+	first := i.do(t, username)
+	i.do(t, switchLogins)
+	require.NotEqual(t, first, i.do(t, username))
 }
 
 func TestBuiltInStreamStartsLate(t *testing.T) {
