@@ -67,6 +67,9 @@ func (b *bencher) withArchived(ctx context.Context, name string, events int, use
 	})
 }
 
+// deferredRows is how many change rows firstDeferredRow adds to an archive.
+const deferredRows = 1
+
 // firstDeferredRow starts the archiver, and returns how long the row of a new commit without a request takes.
 func (r *changesRun) firstDeferredRow(ctx context.Context) (time.Duration, error) {
 	archiver, err := r.startArchiver(ctx)

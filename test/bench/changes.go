@@ -156,7 +156,7 @@ func (r *changesRun) backfill(ctx context.Context) ([]figure, error) {
 		return nil, err
 	}
 	took := time.Since(began)
-	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} operation:=mint | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2) {
+	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2+deferredRows) {
 		return nil, fmt.Errorf("the backfill wrote %s rows for %d mints", rows, r.events/2)
 	}
 	what := fmt.Sprintf("backfill of change rows for %d events, written and read back: ", r.events)

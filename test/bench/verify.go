@@ -173,7 +173,7 @@ func verifyAll(ctx context.Context, archived *archive.Archive, record *seals.Rec
 	}
 	took := time.Since(began)
 	resident, err := memory(os.Getpid(), "VmHWM")
-	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows < accounts*mintsEach
+	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows != accounts*mintsEach+deferredRows
 	if report.Result != verify.Intact || report.Accounts != accounts || lacksRows {
 		err = errors.Join(err, fmt.Errorf("an honest archive is %s, with %d of %d accounts: %+v", report.Result, report.Accounts, accounts, report.Log))
 	}
