@@ -25,6 +25,7 @@ func TestCoverageAfterSilencedIngestAndChangedPolicy(t *testing.T) {
 	require.NoError(t, err)
 	// The other kube-apiserver logs the commit, so who lists that, and no row from the history.
 	assert.Equal(t, Verdict{Checked: 1, Who: whoCount{NotCovered: 1}}, h.settle(ctx, unlogged, 2*time.Minute))
+	assert.Contains(t, unlogged.Accounts[0].Who, `"kind":"Commit"`)
 
 	found := newTable()
 	require.NoError(t, h.last(ctx, found))
