@@ -11,7 +11,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
+	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/test/framework/debian"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
@@ -204,14 +206,19 @@ func (s *story) byHand(ctx context.Context) error {
 	return s.show(ctx, sandbox.Jane, history...)
 }
 
-// whoRotated asks what was done, and what was refused.
+// whoRotated asks what was done, and what was refused. It leaves out the time before the installation, which is not covered.
 func (s *story) whoRotated(ctx context.Context) error {
+	record, err := seals.Read(ctx, s.sandbox.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().ConfigMaps(sandbox.Namespace))
+	if err != nil {
+		return err
+	}
+	installed := record.Created.Add(time.Second).UTC().Format(time.RFC3339)
 	for _, question := range []struct {
 		arguments []string
 		answer    []string // the table is whole when it holds these
 	}{
-		{[]string{"who", "--since", "1h"}, []string{"new password", "revoked", "root, acting as", sandbox.ClusterAdmin}},
-		{[]string{"who", "--since", "1h", "--denied"}, []string{"ivan"}},
+		{[]string{"who", "--since", installed}, []string{"new password", "revoked", "root, acting as", sandbox.ClusterAdmin}},
+		{[]string{"who", "--since", installed, "--denied"}, []string{"ivan"}},
 	} {
 		s.type_("sre", "mintlog "+strings.Join(question.arguments, " "))
 		if err := wait.Until(ctx, func(ctx context.Context) error {
