@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"hash/maphash"
 	"runtime"
 	"strings"
 
@@ -19,16 +20,17 @@ import (
 )
 
 const (
-	shardCount    = 256
+	shardCount    = 128
 	maxOpenShards = 4
-	blockBytes    = 24 << 10 // of records that are compressed together
+	blockBytes    = 64 << 10 // of records that are compressed together
 )
 
 // histories groups the archive's events by account. Events arrive in time order, so all accounts are open until the end.
 // They are kept compressed, in shards, and decoded a few shards at a time. Nothing is written to disk, because Secrets
 // contain password hashes.
 type histories struct {
-	numbers map[accountName]int
+	listed  map[uint64]bool // hashes of the accounts' names, which also choose their shards
+	seed    maphash.Seed
 	shards  [shardCount]shard
 	encoder *zstd.Encoder
 	err     error
@@ -36,7 +38,16 @@ type histories struct {
 
 type accountName struct{ namespace, credential string }
 
-// A shard is a sequence of records: kind, account number, length and value.
+func nameOfSecret(secret *corev1.Secret) accountName {
+	return accountName{secret.Namespace, credentialOf(secret)}
+}
+
+func nameOfEvent(e *event.Event) accountName {
+	namespace, credential := e.Account()
+	return accountName{namespace, credential}
+}
+
+// A shard is a sequence of records: kind, length and value.
 type shard struct {
 	blocks [][]byte // compressed
 	open   []byte
@@ -47,7 +58,7 @@ const (
 	eventRecord
 	unsignedRecord
 
-	headerBytes = 1 + 4 + 4
+	headerBytes = 1 + 4
 )
 
 // An account is a Secret with the archive's events about it.
@@ -63,22 +74,19 @@ func credentialOf(secret *corev1.Secret) string {
 
 func newHistories() *histories {
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(64<<10))
-	return &histories{numbers: map[accountName]int{}, encoder: encoder, err: err}
+	return &histories{listed: map[uint64]bool{}, seed: maphash.MakeSeed(), encoder: encoder, err: err}
 }
 
 func (h *histories) addSecret(secret *corev1.Secret) {
-	name := accountName{secret.Namespace, credentialOf(secret)}
-	if _, listed := h.numbers[name]; !listed {
-		h.numbers[name] = len(h.numbers)
-	}
+	hash := maphash.Comparable(h.seed, nameOfSecret(secret))
+	h.listed[hash] = true
 	value, err := secret.Marshal()
-	h.append(secretRecord, h.numbers[name], value, err)
+	h.append(secretRecord, hash, value, err)
 }
 
 func (h *histories) addEvent(e event.Event, unsigned bool) {
-	namespace, credential := e.Account()
-	number, exists := h.numbers[accountName{namespace, credential}]
-	if !exists || !e.Eligible() || !event.Plausible(e.RequestReceivedTimestamp) || !event.Plausible(e.StageTimestamp) {
+	hash := maphash.Comparable(h.seed, nameOfEvent(&e))
+	if !h.listed[hash] || !e.Eligible() || !event.Plausible(e.RequestReceivedTimestamp) || !event.Plausible(e.StageTimestamp) {
 		return
 	}
 	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // no history depends on these
@@ -87,17 +95,16 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 		kind = unsignedRecord
 	}
 	value, err := jsonv2.Marshal(&e, jsontext.AllowInvalidUTF8(true))
-	h.append(kind, number, value, err)
+	h.append(kind, hash, value, err)
 }
 
 // append adds a record, or keeps the error from encoding it until each is called.
-func (h *histories) append(kind byte, number int, value []byte, err error) {
+func (h *histories) append(kind byte, hash uint64, value []byte, err error) {
 	if h.err = cmp.Or(h.err, err); h.err != nil {
 		return
 	}
-	s := &h.shards[number%shardCount]
-	s.open = binary.BigEndian.AppendUint32(append(s.open, kind), uint32(number))
-	s.open = append(binary.BigEndian.AppendUint32(s.open, uint32(len(value))), value...)
+	s := &h.shards[hash%shardCount]
+	s.open = append(binary.BigEndian.AppendUint32(append(s.open, kind), uint32(len(value))), value...)
 	if len(s.open) >= blockBytes {
 		s.blocks, s.open = append(s.blocks, bytes.Clone(h.encoder.EncodeAll(s.open, nil))), s.open[:0]
 	}
@@ -128,8 +135,8 @@ func (h *histories) each(ctx context.Context, handle func(*account)) error {
 	return group.Wait()
 }
 
-func (s *shard) decode(decoder *zstd.Decoder) (accounts map[uint32]*account, err error) {
-	accounts = map[uint32]*account{}
+func (s *shard) decode(decoder *zstd.Decoder) (accounts map[accountName]*account, err error) {
+	accounts = map[accountName]*account{}
 	var records []byte
 	for _, block := range s.blocks {
 		if records, err = decoder.DecodeAll(block, records[:0]); err != nil {
@@ -142,22 +149,25 @@ func (s *shard) decode(decoder *zstd.Decoder) (accounts map[uint32]*account, err
 	return accounts, decodeRecords(s.open, accounts)
 }
 
-func decodeRecords(records []byte, accounts map[uint32]*account) (err error) {
+func decodeRecords(records []byte, accounts map[accountName]*account) (err error) {
 	for len(records) > 0 && err == nil {
-		kind, number, end := records[0], binary.BigEndian.Uint32(records[1:]), headerBytes+binary.BigEndian.Uint32(records[5:])
+		kind, end := records[0], headerBytes+binary.BigEndian.Uint32(records[1:])
 		value := records[headerBytes:end]
 		if records = records[end:]; kind == secretRecord {
-			accounts[number] = &account{}
-			err = accounts[number].secret.Unmarshal(value)
+			a := &account{}
+			err = a.secret.Unmarshal(value)
+			accounts[nameOfSecret(&a.secret)] = a
 			continue
-		}
-		list := &accounts[number].events
-		if kind == unsignedRecord {
-			list = &accounts[number].unsigned
 		}
 		var e event.Event
 		err = jsonv2.Unmarshal(value, &e)
-		*list = append(*list, e)
+		switch a := accounts[nameOfEvent(&e)]; {
+		case a == nil: // its name only has the hash of an account's
+		case kind == unsignedRecord:
+			a.unsigned = append(a.unsigned, e)
+		default:
+			a.events = append(a.events, e)
+		}
 	}
 	return err
 }

@@ -102,7 +102,14 @@ type Options struct {
 	proof proof
 }
 
-const gcPercent = 25
+// gcPercent leaves the heap little headroom, because it is mostly compressed Secrets and events, which are cheap to mark.
+func gcPercent(accounts int) int {
+	const manyAccounts = 50_000
+	if accounts > manyAccounts {
+		return 10
+	}
+	return 25
+}
 
 // Cluster verifies a running installation. Unless GOGC is set, it lowers the process's GC percentage meanwhile.
 func Cluster(ctx context.Context, o Options) (*Report, error) {
@@ -117,13 +124,13 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	if o.proof, err = readProof(ctx, &o, retention); err != nil {
 		return nil, err
 	}
-	if os.Getenv("GOGC") == "" { // the heap is mostly compressed events, which are cheap to mark and need no headroom
-		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	}
 	// Secrets are read first, so that the archive already has the events behind their histories.
 	h := newHistories()
 	if err := o.Secrets(ctx, h.addSecret); err != nil {
 		return nil, err
+	}
+	if os.Getenv("GOGC") == "" {
+		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent(len(h.listed))))
 	}
 	verdict, err := o.Archive.Verify(ctx, archive.VerifyOptions{
 		Keys: o.Record.Keys, Revoked: o.Record.Revoked, Heads: o.Record.Heads, RecordedSince: o.Record.Created,

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -116,7 +117,7 @@ func TestHistoriesAreTamperedOnlyWithoutAnHonestCause(t *testing.T) {
 }
 
 func TestEventsReachTheirAccountAcrossCompressedBlocks(t *testing.T) {
-	const accounts, each = shardCount + 10, 40
+	const accounts, each = shardCount + 10, 200
 	h := newHistories()
 	var requests []event.Event
 	for i := range accounts {
@@ -127,7 +128,7 @@ func TestEventsReachTheirAccountAcrossCompressedBlocks(t *testing.T) {
 	for i := range accounts * each {
 		h.addEvent(requests[i%accounts], false)
 	}
-	require.NotEmpty(t, h.shards[0].blocks)
+	require.True(t, slices.ContainsFunc(h.shards[:], func(s shard) bool { return len(s.blocks) > 1 }))
 	var matching atomic.Int64
 	require.NoError(t, h.each(t.Context(), func(a *account) {
 		for _, e := range a.events {

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
@@ -67,25 +68,35 @@ func parseSeal(r row) (*Seal, error) {
 type sealedRow struct {
 	digest    [digestSize]byte
 	at        int64 // microseconds
-	namespace *string
-	seen      bool
+	namespace string
 }
 
-// A sealedBatch tells which rows a seal covers.
+func rowsOf(s *Seal) iter.Seq[sealedRow] {
+	return func(yield func(sealedRow) bool) {
+		for namespace, rows := range s.Rows {
+			for i, at := range rows.Times {
+				if !yield(sealedRow{[digestSize]byte(rows.Digests[i*digestSize:]), at, namespace}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// A sealedBatch tells which rows a seal covers. It holds only their digests, because a verification needs a day's at once.
 type sealedBatch struct {
-	rows []sealedRow // sorted by digest
+	digests [][digestSize]byte // sorted
 	// added are the fields on the seal's own row that mintlog did not write. A proxy adds them to every row it forwards.
 	added row
 }
 
 func newSealedBatch(s *Seal, sealRow row) *sealedBatch {
 	b := &sealedBatch{}
-	for namespace, rows := range s.Rows {
-		for i, at := range rows.Times {
-			b.rows = append(b.rows, sealedRow{digest: [digestSize]byte(rows.Digests[i*digestSize:]), at: at, namespace: &namespace})
-		}
+	for listed := range rowsOf(s) {
+		b.digests = append(b.digests, listed.digest)
 	}
-	slices.SortFunc(b.rows, compareDigests)
+	b.digests = slices.Clone(b.digests) // without spare capacity
+	slices.SortFunc(b.digests, compareDigests)
 	for name, value := range sealRow {
 		switch name {
 		case fieldTime, fieldMessage, "_stream", "_stream_id", "log_source", fieldCluster, fieldBatch, fieldSeries, fieldNumber, fieldSeal, fieldKey, fieldSignature:
@@ -99,36 +110,33 @@ func newSealedBatch(s *Seal, sealRow row) *sealedBatch {
 	return b
 }
 
-func compareDigests(a, b sealedRow) int { return bytes.Compare(a.digest[:], b.digest[:]) }
+func compareDigests(a, b [digestSize]byte) int { return bytes.Compare(a[:], b[:]) }
 
-// find returns the seal's entry for a row, or nil if the seal does not cover it. extended is true if the row matches only
+// find returns the index of a row's digest, and whether the seal covers the row. extended is true if the row matches only
 // without the fields that a proxy added.
-func (b *sealedBatch) find(r row) (found *sealedRow, extended bool) {
+func (b *sealedBatch) find(r row) (index int, covered, extended bool) {
 	if !hasOwnStream(r) {
-		return nil, false
+		return 0, false, false
 	}
-	if found = b.lookUp(r); found != nil || b.added == nil {
-		return found, false
+	if index, covered = b.lookUp(r); covered || b.added == nil {
+		return index, covered, false
 	}
 	original := maps.Clone(r)
 	maps.DeleteFunc(original, func(name, value string) bool { return b.added[name] == value && !isQueried(name) })
 	with, _ := fromRow(r)
 	without, _ := fromRow(original)
 	if !reflect.DeepEqual(with, without) { // the added fields change the meaning
-		return nil, false
+		return 0, false, false
 	}
-	found = b.lookUp(original)
-	return found, found != nil
+	index, covered = b.lookUp(original)
+	return index, covered, covered
 }
 
 // isQueried reports whether a field is one that queries rely on, although no event is read from it.
 func isQueried(name string) bool { return name == "operation" || strings.HasPrefix(name, "class.") }
 
-func (b *sealedBatch) lookUp(r row) *sealedRow {
-	if i, ok := slices.BinarySearchFunc(b.rows, sealedRow{digest: r.digest()}, compareDigests); ok {
-		return &b.rows[i]
-	}
-	return nil
+func (b *sealedBatch) lookUp(r row) (index int, covered bool) {
+	return slices.BinarySearchFunc(b.digests, r.digest(), compareDigests)
 }
 
 // streamFields become a row's stream labels. They are sorted, as VictoriaLogs prints them.

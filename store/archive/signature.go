@@ -85,8 +85,8 @@ func (c *sealCache) covers(ctx context.Context, rows []*filed) (bool, error) {
 	if c.batches[key] == nil {
 		return false, nil
 	}
-	found, _ := c.batches[key].find(rows[0].row)
-	return found != nil, nil
+	_, covered, _ := c.batches[key].find(rows[0].row)
+	return covered, nil
 }
 
 // fetch replaces the cache with the seals of the next rows, which are sorted newest first.

@@ -5,7 +5,9 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -186,6 +188,38 @@ func TestVerifyDetectsForgeries(t *testing.T) {
 		{"recorded day removed at once", "Removed", func(s *scenario) { s.withholdNextDay(); s.record(); s.Now = time.Now() }},
 		{"everything removed", "NothingSigned! Removed", func(s *scenario) { s.record(); s.rows = nil }},
 		{"appended with a revoked key", "RevokedKey!", func(s *scenario) { s.record(); s.seal(testKey, auditlog.Mint(yesterday, 10)); s.Revoked = s.Keys }},
+	})
+}
+
+func TestMissingRow(t *testing.T) {
+	const missing = 4 // the second row of its batch
+	// verify reads an export that lacks the row, and lacks its seal from a pass on.
+	verify := func(t *testing.T, sealPasses int) (Difference, *scenario) {
+		s := newScenario(t)
+		verdict, err := VerifyExportFunc(DefaultCluster, func() (io.ReadCloser, error) {
+			rows := slices.Clone(s.rows)
+			rows[missing] = row{}
+			if sealPasses--; sealPasses < 0 {
+				rows[missing+1] = row{}
+			}
+			return io.NopCloser(bytes.NewReader(marshal(rows))), nil
+		}, s.VerifyOptions)
+		require.NoError(t, err)
+		require.Equal(t, "Removed", findings(verdict))
+		require.Len(t, verdict.Differences, 1)
+		return verdict.Differences[0], s
+	}
+	t.Run("has the time and namespace that its seal lists", func(t *testing.T) {
+		difference, s := verify(t, math.MaxInt)
+		at, err := readTime(s.rows[missing], fieldTime)
+		require.NoError(t, err)
+		assert.Equal(t, Difference{Fault: Removed, Namespace: "tenant-acme", First: at, Last: at, Rows: 1}, difference)
+	})
+	t.Run("is reported although its seal disappears during the verification", func(t *testing.T) {
+		difference, s := verify(t, 3)
+		at, err := readTime(s.rows[missing-1], fieldTime)
+		require.NoError(t, err)
+		assert.Equal(t, Difference{Fault: Removed, First: at, Last: at, Rows: 1}, difference)
 	})
 }
 

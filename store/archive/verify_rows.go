@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -22,6 +23,8 @@ type rowChecker struct {
 type checkedBatch struct {
 	*sealedBatch
 	link   *link
+	seen   []bool             // by the index of the digest
+	unseen []sealedRow        // sorted by digest; set once all rows have been read
 	strays map[int64][]string // namespaces of the rows that name the batch and are not in its seal, by microsecond
 }
 
@@ -39,10 +42,18 @@ func (c *checker) checkRows(source rowSource) error {
 	if err := source(sealRows, rc.loadSeal); err != nil {
 		return err
 	}
+	sealed := 0
+	for _, b := range rc.batches {
+		sealed += len(b.digests)
+	}
+	rc.signedEvents, rc.signedRequests = make(hashSet, 0, sealed), make(hashSet, 0, sealed)
 	if err := source(batchedRows, rc.checkSealed); err != nil {
 		return err
 	}
 	if err := rc.checkUnsigned(source); err != nil {
+		return err
+	}
+	if err := rc.listUnseen(source); err != nil {
 		return err
 	}
 	for _, b := range rc.batches {
@@ -63,7 +74,8 @@ func (c *rowChecker) loadSeal(r row) error {
 	if other := c.batches[s.Batch]; other != nil && other.link != l {
 		c.report(Inserted, "", l.last, 1) // the archiver seals a batch once
 	}
-	c.batches[s.Batch] = &checkedBatch{sealedBatch: newSealedBatch(s, r), link: l}
+	sealed := newSealedBatch(s, r)
+	c.batches[s.Batch] = &checkedBatch{sealedBatch: sealed, link: l, seen: make([]bool, len(sealed.digests))}
 	return nil
 }
 
@@ -77,18 +89,18 @@ func (c *rowChecker) checkSealed(r row) error {
 		c.others[r[fieldBatch]] = sealMissing
 		return nil
 	}
-	sealed, extended := b.find(r)
-	if sealed == nil {
+	index, covered, extended := b.find(r)
+	if !covered {
 		if b.strays == nil {
 			b.strays = map[int64][]string{}
 		}
 		b.strays[at.UnixMicro()] = append(b.strays[at.UnixMicro()], r[fieldNamespace])
 		return nil
 	}
-	if sealed.seen {
+	if b.seen[index] {
 		return nil // it was sent twice
 	}
-	sealed.seen = true
+	b.seen[index] = true
 	if extended {
 		for name := range b.added {
 			c.doubt(Doubt{Reason: ReasonAddedField, Message: fmt.Sprintf("the field %q was added after signing, probably by a proxy; the signed fields are intact", name)}, at, 1)
@@ -112,15 +124,47 @@ func (c *rowChecker) checkSealed(r row) error {
 	return nil
 }
 
+// listUnseen reads the seals of incomplete batches again, for the times and namespaces of the rows that they lack. If a
+// seal has expired or was deleted meanwhile, its rows count as being from the start of its batch.
+func (c *rowChecker) listUnseen(source rowSource) error {
+	incomplete := map[string]*checkedBatch{} // by the seal's digest
+	for _, b := range c.batches {
+		for i, digest := range b.digests {
+			if !b.seen[i] {
+				b.unseen = append(b.unseen, sealedRow{digest: digest, at: b.link.first.UnixMicro()})
+				incomplete[b.link.digest] = b
+			}
+		}
+	}
+	if len(incomplete) == 0 {
+		return nil
+	}
+	return source(sealRows, func(r row) error {
+		b := incomplete[digestOf([]byte(r[fieldSeal]))]
+		if b == nil {
+			return nil
+		}
+		s, err := parseSeal(r)
+		if err != nil {
+			return err
+		}
+		for listed := range rowsOf(s) {
+			if i, isUnseen := slices.BinarySearchFunc(b.unseen, listed, func(a, b sealedRow) int { return compareDigests(a.digest, b.digest) }); isUnseen {
+				b.unseen[i] = listed
+			}
+		}
+		return nil
+	})
+}
+
 // settle reports the rows of a batch that are missing or surplus. One of each at the same time is an altered row.
 func (c *rowChecker) settle(b *checkedBatch) {
 	var missing []sealedRow
-	for _, sealed := range b.rows {
+	for _, sealed := range b.unseen {
 		switch at := time.UnixMicro(sealed.at).UTC(); {
-		case sealed.seen:
 		case len(b.strays[sealed.at]) > 0:
 			b.strays[sealed.at] = b.strays[sealed.at][1:]
-			c.report(Altered, *sealed.namespace, at, 1)
+			c.report(Altered, sealed.namespace, at, 1)
 		case at.Before(c.exportStart()) && !b.link.last.Before(c.exportStart()):
 			c.cutSeries[b.link.series] = true
 			c.doubt(doubtPartialDay, c.exportStart(), 0)
@@ -132,7 +176,7 @@ func (c *rowChecker) settle(b *checkedBatch) {
 	}
 	if len(missing) > 0 && !c.areRowsExplained(b.link, missing) {
 		for _, sealed := range missing {
-			c.report(Removed, *sealed.namespace, time.UnixMicro(sealed.at).UTC(), 1)
+			c.report(Removed, sealed.namespace, time.UnixMicro(sealed.at).UTC(), 1)
 		}
 	}
 	for at, namespaces := range b.strays {

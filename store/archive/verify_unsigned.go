@@ -111,7 +111,7 @@ func (c *rowChecker) confrontSuspects(r row) error {
 	if b == nil || err != nil || len(suspects) == 0 || r.replayed() {
 		return nil
 	}
-	if sealed, _ := b.find(r); sealed != nil {
+	if _, covered, _ := b.find(r); covered {
 		for _, u := range suspects {
 			u.contradicted = u.contradicted || attribution.ContradictsSigned(&e, *u.event)
 		}
