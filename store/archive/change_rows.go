@@ -14,8 +14,8 @@ import (
 // A timeRange includes from and excludes to. A zero from is an open start.
 type timeRange struct{ from, to time.Time }
 
-// chunkRows is about how many rows are compared at a time. With its margins, a chunk usually fits into one page.
-const chunkRows = changesPage * 4 / 5
+// chunkRows is about how many rows are compared at a time. Smaller chunks read the rows in their margins more often.
+const chunkRows = 2 * changesPage
 
 // chunks splits a range into whole minutes that hold about chunkRows sealed or change rows, oldest first. It leaves out
 // days without any.
@@ -60,7 +60,7 @@ func (a *Archive) compareChanges(ctx context.Context, chunk timeRange, o ChangeO
 	if err != nil {
 		return err
 	}
-	return signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to}, o, func(c *attribution.Change) error {
+	return signed.ListChanges(ctx, Query{Start: chunk.from, End: chunk.to, manyRows: true}, o, func(c *attribution.Change) error {
 		if !cutOff || !dependsOnDayBefore(c, chunk.from.Truncate(oneDay)) {
 			comparison.AddChange(c)
 		}

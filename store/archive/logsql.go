@@ -19,7 +19,8 @@ type Query struct {
 	// KMS asks for changes of KMSSecrets and for writes of Secrets from a KMS instead, and looks at no Credential.
 	KMS bool
 
-	page int // how many rows are asked for at a time; 0: pageSize
+	page     int  // how many rows are asked for at a time; 0: pageSize
+	manyRows bool // one page is unlikely to hold all rows
 }
 
 // quote makes a LogsQL string of any value. LogsQL reads strings as Go does.

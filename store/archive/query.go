@@ -39,6 +39,7 @@ func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*
 			if len(page) < size {
 				return handle(page)
 			}
+			q.manyRows = true
 			// The last microsecond may continue beyond the page, so the next page starts with all of it.
 			last := page[len(page)-1].microsecond()
 			complete := slices.IndexFunc(page, func(r *filed) bool { return r.microsecond().Equal(last) })
@@ -74,7 +75,7 @@ func (a *Archive) page(ctx context.Context, q Query, size int) ([]*filed, error)
 	if !a.checksSignatures() { // a digest needs every field
 		limit += withoutOthers
 	}
-	if q.page > 0 {
+	if q.page > 0 && !q.manyRows {
 		all, err := a.collect(ctx, filter+limit)
 		if err != nil || len(all) < size {
 			slices.SortStableFunc(all, func(a, b *filed) int { return b.at.Compare(a.at) })
