@@ -10,7 +10,6 @@
 package logfile
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -259,18 +258,6 @@ func (s *scan) start(r *Result) (err error) {
 		})
 	}
 	return nil
-}
-
-// readAhead decompresses on another core.
-func readAhead(source io.Reader) io.ReadCloser {
-	reader, writer := io.Pipe()
-	go func() {
-		buffered := bufio.NewWriterSize(writer, ingest.DefaultChunk/2)
-		_, err := buffered.ReadFrom(source)
-		_ = buffered.Flush() // it fails only if the reader has left
-		writer.CloseWithError(err)
-	}()
-	return reader
 }
 
 // A meter reports progress, and stops reading when the scan is cancelled.

@@ -38,6 +38,16 @@ type section struct {
 	place    string // where the record reader last found an event
 
 	hasOriginals, hasEntries bool // among the readings
+
+	undelivered []clusterEvent
+}
+
+// eventsPerDelivery spares the workers from competing for the scan's lock at every event.
+const eventsPerDelivery = 32
+
+type clusterEvent struct {
+	event   event.Event
+	cluster string
 }
 
 func newSection(s *scan, r *Result, first bool) *section {
@@ -138,6 +148,7 @@ func (c *section) timed(start, end int64) bool {
 // finish adds the section to its result.
 func (c *section) finish(isLast bool) {
 	c.extractor.Finish()
+	c.deliver()
 	c.Lines, c.Events = c.Lines+c.extractor.Lines, c.extractor.Events
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
@@ -403,9 +414,18 @@ func (c *section) event(e event.Event) {
 		e.Annotations = annotations
 	}
 	audit.MarkMetadataPatch(&e, c.text)
+	if c.undelivered = append(c.undelivered, clusterEvent{e, c.cluster}); len(c.undelivered) >= eventsPerDelivery {
+		c.deliver()
+	}
+}
+
+func (c *section) deliver() {
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
-	c.scan.Event(e, c.cluster)
+	for i := range c.undelivered {
+		c.scan.Event(c.undelivered[i].event, c.undelivered[i].cluster)
+	}
+	c.undelivered = c.undelivered[:0]
 }
 
 func (c *section) problem(p ingest.Problem) {
