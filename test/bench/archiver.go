@@ -11,17 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
-
-func init() {
-	scenarios = append(scenarios,
-		scenario{"archive", "a restart of the archiver on -archived events, the backfill of their change rows, verify and a query", (*bencher).largeArchive},
-		scenario{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst})
-}
 
 // largeArchive takes all figures of a large archive from one, because filling it takes minutes.
 func (b *bencher) largeArchive(ctx context.Context) (figures []figure, err error) {
@@ -57,10 +53,14 @@ func (b *bencher) largeArchive(ctx context.Context) (figures []figure, err error
 // process of its own, so that the memory is the archiver's alone.
 func (b *bencher) withArchived(ctx context.Context, name string, events int, use func(*changesRun) error) error {
 	return b.withEmptyRun(ctx, name, true, func(r *changesRun) error {
-		if err := r.publishMints(ctx, events); err != nil {
+		r.events = wholeAccounts(events)
+		filling, fillCtx := errgroup.WithContext(ctx)
+		filling.Go(func() error { return publishAccounts(fillCtx, r.stream, r.begin, r.accounts()) })
+		filling.Go(func() error {
+			_, err := r.archive(fillCtx, false)
 			return err
-		}
-		if _, err := r.archive(ctx, false); err != nil {
+		})
+		if err := filling.Wait(); err != nil {
 			return err
 		}
 		return use(r)

@@ -24,10 +24,6 @@ import (
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
-func init() {
-	scenarios = append(scenarios, scenario{"changes", "archiving -events events, with and without change rows", (*bencher).changes})
-}
-
 const (
 	changesQuery = `{log_source="mintlog_change"} namespace:=tenant-7 credential:=postgres-7.app`
 	rawQuery     = `{log_source="audit_log"} objectRef.namespace:=tenant-7 objectRef.name:=postgres-7.app`
@@ -51,7 +47,8 @@ func (b *bencher) changes(ctx context.Context) ([]figure, error) {
 	var rates [2]float64
 	for i, withRows := range []bool{false, true} {
 		err := b.withEmptyRun(ctx, fmt.Sprint("changes-", i), false, func(r *changesRun) (err error) {
-			if err = r.publishMints(ctx, b.options.events); err == nil {
+			r.events = wholeAccounts(b.options.events)
+			if err = publishAccounts(ctx, r.stream, r.begin, r.accounts()); err == nil {
 				rates[i], err = r.archive(ctx, withRows)
 			}
 			return err
@@ -91,10 +88,8 @@ func (b *bencher) withEmptyRun(ctx context.Context, name string, external bool, 
 	return use(r)
 }
 
-func (r *changesRun) publishMints(ctx context.Context, events int) error {
-	r.events = events - events%(2*mintsEach)
-	return publishAccounts(ctx, r.stream, r.begin, r.accounts())
-}
+// wholeAccounts rounds a number of events down, so that each account has all of its mints.
+func wholeAccounts(events int) int { return events - events%(2*mintsEach) }
 
 func mintWithCommit(at time.Time, account, n int) []event.Event {
 	e := auditlog.Mint(at, 0)

@@ -72,8 +72,11 @@ func (s scenario) run(b *bencher, ctx context.Context) (figures []figure, err er
 	return s.measure(b, ctx)
 }
 
-// scenarios are in the order in which they run. Those behind idle share one sandbox.
+// scenarios are in the order in which they run. The first three measure only memory. Those after idle share one sandbox.
 var scenarios = []scenario{
+	{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst},
+	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
+	{"named", "memory and watches with 1,000 accounts enrolled by name", (*bencher).namedAccess},
 	{"scan", "an audit log in which one line in 10,000 is relevant, read from a file", (*bencher).scan},
 	{"decode", "an audit log in which every line is relevant", (*bencher).decode},
 	{"wholog", "who accessed a Secret, from 500,000 events, compared with ripgrep, DuckDB and jq", (*bencher).whoLog},
@@ -81,9 +84,10 @@ var scenarios = []scenario{
 	{"publish", "the same, published durably", (*bencher).publish},
 	{"webhook", "kube-apiserver's audit webhook at its full rate, for a minute", (*bencher).webhook},
 	{"applications", "10,000 applications of three accounts each, in 500 namespaces", (*bencher).applications},
-	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"who", "mintlog who on a million events", (*bencher).who},
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
+	{"changes", "archiving -events events, with and without change rows", (*bencher).changes},
+	{"archive", "a restart of the archiver on -archived events, the backfill of their change rows, verify and a query", (*bencher).largeArchive},
 	{"kms", "1,000 KMSSecrets in sync with a KMS", (*bencher).kms},
 	{"flood", "one tenant's flood of requests that time out, while another tenant mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},

@@ -15,10 +15,6 @@ import (
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
-func init() {
-	scenarios = append(scenarios, scenario{"named", "memory and watches with 1,000 accounts enrolled by name", (*bencher).namedAccess})
-}
-
 // namedAccess measures "mintlog all" without a memory limit, from a cold start until every account is seeded and listed. The
 // default -applications gives the most accounts that can be enrolled by name.
 func (b *bencher) namedAccess(ctx context.Context) (figures []figure, err error) {
