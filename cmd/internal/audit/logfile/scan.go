@@ -5,7 +5,7 @@
 // about a line that was cut.
 //
 // Large logs are mapped into memory, because copying a file takes longer than searching it. Truncation during the search is
-// reported. A search of a plain log takes about twice as long as ripgrep, which only searches for words: it also decodes
+// reported. A search of a plain log takes longer than ripgrep, which only searches for words: it also decodes
 // and folds the matches, checks each line for damage and time, and unmaps the file.
 package logfile
 
@@ -35,6 +35,8 @@ const (
 	sampleSize         = 64 << 10
 	defaultSectionSize = 4 << 20
 	maxWorkers         = 12 // each maps a section into memory
+	// gcBallast is allocated and never touched. Without it the heap is so small that the collector runs a dozen times in 0.1 s.
+	gcBallast = 8 << 20
 )
 
 // Options say what Scan looks for. Event and Problem are called one at a time, in no particular order.
@@ -159,6 +161,7 @@ type scan struct {
 // Scan reads the inputs and returns a result for each, followed by those of its files if it is an archive. It fails only if ctx ends.
 func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 	s := &scan{Options: o, ctx: ctx, total: totalSize(inputs), filter: newFilter(o.Selection)}
+	defer runtime.KeepAlive(make([]byte, gcBallast))
 	var stop func()
 	s.report, stop = printable.Progress(cmp.Or(o.Progress, io.Discard))
 	defer stop()
