@@ -56,7 +56,7 @@ func NewLocal(server *url.URL, identity http.RoundTripper) *Local {
 			}
 		},
 		ModifyResponse: func(r *http.Response) error {
-			r.Header = http.Header{"Content-Type": r.Header["Content-Type"]}
+			r.Header = http.Header{"Content-Type": r.Header["Content-Type"], "Warning": r.Header["Warning"]}
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {

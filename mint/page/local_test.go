@@ -26,6 +26,7 @@ func serve(t *testing.T) house {
 	t.Helper()
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Set-Cookie", "a=b")
+		w.Header().Set("Warning", `299 - "incomplete"`)
 		_ = r.Write(w)
 	}))
 	t.Cleanup(api.Close)
@@ -113,7 +114,7 @@ func TestOnlyWhatThePageAsksForIsForwarded(t *testing.T) {
 	}
 }
 
-func TestOfTheBrowsersHeadersTwoReachTheClusterAndOfItsAnswersOneTheBrowser(t *testing.T) {
+func TestForwardedHeaders(t *testing.T) {
 	h := serve(t)
 	answer, asked := h.ask(t, http.MethodGet, list, h.withKey("Accept", "application/json", "Impersonate-User", "root", "Cookie", "a=b",
 		"Authorization", "Bearer x", "Audit-Id", "chosen", "X-Remote-User", "root", "Connection", "Upgrade", "Upgrade", "websocket"))
@@ -122,6 +123,7 @@ func TestOfTheBrowsersHeadersTwoReachTheClusterAndOfItsAnswersOneTheBrowser(t *t
 		assert.NotContains(t, asked, name)
 	}
 	assert.Empty(t, answer.Cookies())
+	assert.Equal(t, `299 - "incomplete"`, answer.Header.Get("Warning"))
 }
 
 func TestEveryAnswerTellsTheBrowserToTrustNothingElseAndToKeepNothing(t *testing.T) {

@@ -47,9 +47,9 @@ export class Refusal extends Error {
 /**
  * @param {string} path
  * @param {object} [body] of a POST
- * @returns {Promise<any>}
+ * @returns {Promise<{ answer: any, warnings: string }>}
  */
-async function ask(path, body) {
+async function request(path, body) {
   /** @type {Record<string, string>} */
   const headers = { Accept: 'application/json' };
   if (key) headers['Mintlog-Key'] = key;
@@ -76,8 +76,11 @@ async function ask(path, body) {
     throw new Refusal(response.ok ? 0 : response.status, response.ok ? 'the response could not be read' : response.statusText);
   }
   if (!response.ok) throw new Refusal(response.status, String(answer.message ?? response.statusText));
-  return answer;
+  return { answer, warnings: response.headers.get('Warning') ?? '' };
 }
+
+/** @param {string} path @param {object} [body] of a POST */
+const ask = async (path, body) => (await request(path, body)).answer;
 
 /** @param {string} namespace */
 const credentials = (namespace) => `${group}/namespaces/${encodeURIComponent(namespace)}/credentials`;
@@ -85,8 +88,14 @@ const credentials = (namespace) => `${group}/namespaces/${encodeURIComponent(nam
 /** @param {string} namespace @returns {Promise<Credential[]>} */
 export const list = async (namespace) => (await ask(credentials(namespace))).items;
 
-/** Requires cluster-wide list permission. @returns {Promise<Credential[]>} */
-export const listAll = async () => (await ask(`${group}/credentials`)).items;
+/**
+ * Requires cluster-wide list permission. The mint server leaves out the namespaces that it cannot read, and warns of each.
+ * @returns {Promise<{ credentials: Credential[], omitted: string[] }>}
+ */
+export async function listAll() {
+  const { answer, warnings } = await request(`${group}/credentials`);
+  return { credentials: answer.items, omitted: [...warnings.matchAll(/namespace (\S+) is not listed/g)].map((match) => match[1]) };
+}
 
 /** @param {string} namespace @param {string} name @returns {Promise<Credential>} */
 export const get = (namespace, name) => ask(`${credentials(namespace)}/${encodeURIComponent(name)}`);

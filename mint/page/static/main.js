@@ -4,7 +4,7 @@ import { render } from './dom.js';
 import * as api from './api.js';
 import { some } from './changes.js';
 import { askFor } from './dialog.js';
-import { address } from './parts.js';
+import { address, defaultOverdueDays } from './parts.js';
 import { readAll } from './survey.js';
 import { page } from './views.js';
 
@@ -24,7 +24,7 @@ const later = 15_000;
 
 /** @type {State} */
 const state = {
-  view: 'overview', namespace: '', name: '', user: '', tenants: [], filter: '', person: '', order: 'name', overdueDays: '90', problemsOnly: false, shown: some,
+  view: 'overview', namespace: '', name: '', user: '', tenants: [], filter: '', person: '', order: 'name', overdueDays: defaultOverdueDays, problemsOnly: false, shown: some,
 };
 
 /** The id of a change that was made here and has not been shown yet. */

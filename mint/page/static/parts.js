@@ -66,10 +66,13 @@ export const search = (filter, text) => h('input', {
   oninput: (event) => filter(/** @type {HTMLInputElement} */ (event.target).value),
 });
 
+/** Also applies while the field is empty, which it is for any input that is not a number. */
+export const defaultOverdueDays = '90';
+
 /** @param {import('./api.js').Credential} c @param {string} days */
 export const isOverdue = ({ status: { password } }, days) =>
-  password.age !== 'None' && Date.parse(password.changedAt ?? '') < Date.now() - parseFloat(days) * 86_400_000;
+  password.age !== 'None' && Date.parse(password.changedAt ?? '') < Date.now() - parseFloat(days || defaultOverdueDays) * 86_400_000;
 
 /** @param {string} days @param {import('./main.js').Actions} actions */
 export const overdueAfter = (days, { arrange }) => h('label', {}, 'Overdue after ',
-  h('input', { type: 'number', min: 0, value: days, oninput: (event) => arrange({ overdueDays: /** @type {HTMLInputElement} */ (event.target).value }) }), ' days');
+  h('input', { type: 'number', min: 0, value: days, placeholder: defaultOverdueDays, oninput: (event) => arrange({ overdueDays: /** @type {HTMLInputElement} */ (event.target).value }) }), ' days');

@@ -33,8 +33,8 @@ export async function readAll(tenants, namespaces, show) {
   let remaining = tenants;
   if (all) {
     namespaces.clear();
-    for (const [tenant, credentials] of Map.groupBy(all, (c) => c.metadata.namespace)) namespaces.set(tenant, { credentials, unready: unreadyIn(tenant) });
-    remaining = enrolledNames.filter((tenant) => !namespaces.has(tenant)); // empty, or closed to the mint server
+    for (const [tenant, credentials] of Map.groupBy(all.credentials, (c) => c.metadata.namespace)) namespaces.set(tenant, { credentials, unready: unreadyIn(tenant) });
+    remaining = [...new Set([...enrolledNames, ...all.omitted])].filter((tenant) => !namespaces.has(tenant)); // empty, or closed to the mint server
     Object.assign(survey, { of: namespaces.size + remaining.length, read: namespaces.size, clusterWide: true });
     show(survey);
   }
@@ -74,5 +74,5 @@ export function nothingReadable(survey) {
 export const omissions = ({ namespaces, of, passed, silent, clusterWide }, tenants) => [
   tenants.length === 0 && !clusterWide && `You do not have permission to list tenants, so only ${[...namespaces.keys()].map(visible).join(', ')} is shown.`,
   passed > 0 && `Not shown: ${passed} of ${of} tenants (not enrolled, or access denied).`,
-  silent.length > 0 && `No response for ${silent.slice(0, 5).map(visible).join(', ')}${silent.length > 5 ? ` and ${silent.length - 5} more` : ''}. Refresh to retry.`,
+  silent.length > 0 && `Could not read ${silent.slice(0, 5).map(visible).join(', ')}${silent.length > 5 ? ` and ${silent.length - 5} more` : ''}.`,
 ].filter((sentence) => sentence !== false);

@@ -68,6 +68,9 @@ function refusal({ code, message }, { namespace }, { refresh }) {
       'If this account is declared, ask a platform administrator to run:'], [h('code', {}, visible(grant[1])), back]);
   }
   if (code === 404) return notice('Credential not found', 'It may have been deleted with its application.', back);
+  if (code === 503 && message.includes('RBAC denies mintlog')) {
+    return notice(['mintlog cannot read ', isolated(visible(namespace))], 'Ask a platform administrator to repair its enrollment.', [again, detail]);
+  }
   return notice('No response from the cluster', 'The data below may be out of date.', [again, detail]);
 }
 

@@ -40,6 +40,10 @@ func TestThePage(t *testing.T) {
 	t.Run("ListsAgesAndDirectWrites", func(t *testing.T) { listShowsAges(t, b) })
 	t.Run("WorksOnADashboardThatAddsTheCallersTokenAlone", func(t *testing.T) { aDashboardHasIt(t, b) })
 	t.Run("Overview", func(t *testing.T) { overviewRanksNamespaces(t, b) })
+	t.Run("OverviewOrder", func(t *testing.T) { overviewOrdersByState(t, b) })
+	t.Run("OverviewPermissions", func(t *testing.T) { overviewFollowsPermissions(t, b) })
+	t.Run("OverviewUnreadableNamespace", func(t *testing.T) { overviewShowsUnreadableNamespace(t, b) })
+	t.Run("RevokeColor", func(t *testing.T) { revokeIsNotAnAlarm(t, b) })
 
 	assert.NoError(t, chromedp.Cancel(b), "the browser ends in peace, and writes what it keeps")
 	require.NotEmpty(t, password)
