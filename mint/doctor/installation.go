@@ -116,7 +116,7 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(accounts)) {
 		if !in[namespace] && !c.templates[namespace] {
-			findings = append(findings, fail(c.narrowestEnrollment(namespace)+", or delete its account Secrets", "%s is not enrolled and has %d account Secrets: nobody can mint or read them", namespace, accounts[namespace]))
+			findings = append(findings, fail(c.narrowestEnrollment(namespace)+", or delete its account Secrets", "%s is not enrolled and has %s, which nobody can mint or read", namespace, counted(accounts[namespace], "account Secret", "account Secrets")))
 		}
 	}
 	for namespace, number := range applications {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -85,6 +86,15 @@ func (d *Doctor) scrapeIngestPods(ctx context.Context, pods []corev1.Pod) []scra
 	return scrapes
 }
 
+func (s scrape) runsIngest() bool {
+	for name := range s.families {
+		if strings.HasPrefix(name, "mintlog_ingest_") {
+			return true
+		}
+	}
+	return false
+}
+
 func (s scrape) unreadable() Finding {
 	return warn("forward its metrics port with kubectl port-forward, and pass the URL with --metrics", "cannot read the metrics of %s: %s", s.target, words(s.err))
 }
@@ -115,6 +125,9 @@ func (d *Doctor) checkLogFormat(ctx context.Context, c *cluster) []Finding {
 func judgeLogFormat(s scrape, now time.Time) Finding {
 	if s.err != nil {
 		return s.unreadable()
+	}
+	if !s.runsIngest() {
+		return skipped(s.target + " does not run ingest")
 	}
 	for _, name := range []string{"mintlog_ingest_wrong_format_timestamp_seconds", "mintlog_ingest_webhook_wrong_format_timestamp_seconds"} {
 		for _, metric := range s.families[name].GetMetric() {

@@ -188,11 +188,11 @@ func judgeRetention(keeps, wanted time.Duration) Finding {
 func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 	var unnamed []string
 	var newest *secret // of those of which nothing says why
-	named := 0
+	named, deadline := 0, max(settled, d.AttributionDeadline)
 	for i := range c.secrets {
 		s := &c.secrets[i]
 		switch {
-		case !s.labelled || s.leaving || s.newest.ID == "" || s.newest.Operation.ByPlatform() || d.now().Sub(s.newest.At) < max(settled, d.AttributionDeadline):
+		case !s.labelled || s.leaving || s.newest.ID == "" || s.newest.Operation.ByPlatform() || d.now().Sub(s.newest.At) < deadline:
 			continue
 		case s.named:
 			named++
@@ -203,7 +203,7 @@ func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 		unnamed = append(unnamed, s.Namespace+"/"+s.credential())
 	}
 	if len(unnamed) == 0 && named == 0 {
-		return []Finding{skipped("no account has an operation to attribute")}
+		return []Finding{skipped("no account's newest mint or revoke is older than " + deadline.String())}
 	}
 	if len(unnamed) == 0 {
 		return []Finding{good("%s", counted(named, "account has its newest operation attributed", "accounts have their newest operation attributed"))}

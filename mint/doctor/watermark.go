@@ -48,7 +48,7 @@ func judgeCoverage(probing coverage.Probing, watermark, now time.Time, patience 
 	case ago(probing.SentAt) >= patience:
 		return report("check the projector's pod and its log", "the projector sent its last probe %s ago: %s", ago(probing.SentAt), state)
 	case watermark.IsZero() && ago(time.Unix(probing.Series, 0)) < patience:
-		return good("the first probes are on their way to the archive")
+		return skipped("the first probes are on their way to the archive")
 	case watermark.IsZero():
 		return report(pipeline, "none of the probes since %s has reached the archive: %s", time.Unix(probing.Series, 0).UTC().Format(time.RFC3339), state)
 	}

@@ -31,7 +31,7 @@ func (d *Doctor) checkWebhookClients(ctx context.Context, c *cluster) []Finding 
 			"renew it (docs/guides/ship-audit-logs.md, Renew a client certificate)"))
 	}
 	if len(findings) == 0 {
-		return []Finding{good("no sender's certificate is reported: the audit webhook is not used, or has received nothing since it started")}
+		return []Finding{skipped("the audit webhook is not used, or no sender has presented a certificate since it started")}
 	}
 	return findings
 }
