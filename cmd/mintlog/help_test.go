@@ -22,6 +22,7 @@ func TestMistypedCommandLineAdvice(t *testing.T) {
 	for line, advice := range map[string]string{
 		"list":                 "\n  kubectl credentials list",
 		"history orders.app":   "\n  kubectl credentials history",
+		"adopt cluster/orders": "\n  kubectl credentials adopt",
 		"docter":               "Did you mean this?\n  doctor",
 		"who --user jane":      "use --by",
 		"who -A":               "searches all namespaces",

@@ -66,7 +66,7 @@ kubectl credentials --help.`,
 
 // pointToPlugin replaces the error for a command that belongs to kubectl credentials. None of them exists here, so each fails.
 func pointToPlugin(err error, args []string) error {
-	pluginCommands := []string{"list", "ls", "get", "history", "describe", "revoke", "rotate", "switch", "wait", "ui"}
+	pluginCommands := []string{"list", "ls", "get", "history", "describe", "revoke", "rotate", "switch", "adopt", "wait", "ui"}
 	if err == nil || len(args) == 0 || !slices.Contains(pluginCommands, args[0]) {
 		return err
 	}

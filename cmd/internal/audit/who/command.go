@@ -206,7 +206,9 @@ func (s *Search) answerLog(ctx context.Context, q change.Query) error {
 		return err
 	}
 	err = s.Answer(ctx, q)
-	if isCredentialName := strings.Contains(s.Credential, ".") && !strings.Contains(s.Credential, "@"); s.Credential != "" && !isCredentialName {
+	isCredentialName := strings.Contains(s.Credential, ".") && !strings.Contains(s.Credential, "@")
+	mayBeCredential := isCredentialName && s.files.HasAccountEvents()
+	if s.Credential != "" && !mayBeCredential {
 		s.Warn("To ask about a Secret, use secret/%[1]s. To ask about a user, use --by %[1]s.", printable.Word(s.Credential))
 	}
 	s.Warn("%s", logs.Summary)
