@@ -146,7 +146,7 @@ func layApplication(t *testing.T, namespace, name string) {
 }
 
 // ours are files and folders that a page names by their path from the top folder.
-var ours = regexp.MustCompile(`\bdeploy/[A-Za-z0-9_./-]*[A-Za-z0-9]`)
+var ours = regexp.MustCompile(`(?:\bdeploy|\./cmd)/[A-Za-z0-9_./-]*[A-Za-z0-9]`)
 
 func TestThePagesLinkToWhatIsThere(t *testing.T) {
 	all := pages(t)
