@@ -61,7 +61,7 @@ const row = (t) => h('li', {}, h('a', { href: address(t.namespace) },
   h('b', {}, t.namespace), cells(t).map((cell) => h('span', { class: 'state' }, cell))));
 
 /** @param {Tally} t @returns {import('./dom.js').Content[]} */
-const cells = (t) => (t.unreadable ? [badge('could not be read'), 'unknown', 'unknown'] : [
+const cells = (t) => (t.unreadable ? [badge('could not be read'), 'findings unknown', 'ages unknown'] : [
   [quantity(t.credentials, 'credential'), t.unready > 0 ? badge(`${quantity(t.unready, 'AccountSet')} not ready`) : null],
   t.findings > 0 ? badge(quantity(t.findings, 'finding')) : 'no findings',
   overdueCell(t),

@@ -38,7 +38,7 @@ func overviewOrdersByState(t *testing.T, b *browser) {
 	w.see("h1", "Credentials in")
 	for _, overdueDays := range []string{"90", ""} {
 		assert.Equal(t, []string{
-			"f-stale could not be read unknown unknown",
+			"f-stale could not be read findings unknown ages unknown",
 			"e-finding 1 credential 1 finding none overdue",
 			"d-overdue 1 credential no findings 1 overdue",
 			"c-unready 0 credentials 1 AccountSet not ready no findings none overdue",
@@ -100,7 +100,7 @@ func overviewShowsUnreadableNamespace(t *testing.T, b *browser) {
 			status := evaluate[string](w, `document.querySelector('main [role=status]').innerText`)
 			assert.Contains(t, status, "Could not read unreadable.")
 			assert.Equal(t, name == "auditor", strings.Contains(status, "Accounts without a Secret were not checked"), status)
-			require.Equal(t, "unreadable could not be read unknown unknown", evaluate[[]string](w, overviewRows)[0])
+			require.Equal(t, "unreadable could not be read findings unknown ages unknown", evaluate[[]string](w, overviewRows)[0])
 			w.do(chromedp.Click(chromedp.CSS(".overview a")))
 			w.see("h1", "mintlog cannot read unreadable")
 			w.picture("unreadable")
