@@ -83,8 +83,9 @@ func NewChecker(o CheckOptions, handle func(*Row) error) *Checker {
 	return c
 }
 
-func (c *Checker) inRange(at time.Time, slack time.Duration) bool {
-	return !at.Add(slack).Before(c.Start) && (c.End.IsZero() || at.Add(-slack).Before(c.End))
+// inRange reports whether a time lies in the range, once that is extended at its start and its end.
+func (c *Checker) inRange(at time.Time, earlier, later time.Duration) bool {
+	return !at.Add(earlier).Before(c.Start) && (c.End.IsZero() || at.Add(-later).Before(c.End))
 }
 
 func (c *Checker) addHistory(h *audit.Account) {
@@ -95,7 +96,7 @@ func (c *Checker) addHistory(h *audit.Account) {
 		if entry.Operation.ByPlatform() {
 			continue
 		}
-		if a.unresolved = append(a.unresolved, entry); c.inRange(entry.At, ledger.WriteBudget+ledger.ClockSkew) {
+		if a.unresolved = append(a.unresolved, entry); c.inRange(entry.At, ledger.WriteBudget+ledger.ClockSkew, attribution.CommitAfter) {
 			c.entries = append(c.entries, pendingEntry{a, entry})
 		}
 	}
@@ -174,7 +175,7 @@ func (c *Checker) release(after time.Time) error {
 		r := c.rows[0]
 		c.rows = c.rows[1:]
 		c.conclude(r)
-		if !c.inRange(r.at(), 0) {
+		if !c.inRange(r.at(), 0, 0) {
 			continue
 		}
 		if err := c.handle(r); err != nil {

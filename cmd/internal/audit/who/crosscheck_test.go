@@ -2,6 +2,8 @@ package who
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,6 +122,36 @@ func TestChecker(t *testing.T) {
 				assert.Equal(t, c.spans, strings.Join(spans, ", "))
 			})
 		}
+	}
+}
+
+// A row reads the same wherever the range ends, although a slow request is committed up to a minute after it was received.
+func TestRangeEnd(t *testing.T) {
+	answer := func(t *testing.T, events []event.Event, entries []audit.Entry, end time.Time) (rows []string) {
+		h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: slices.Clone(entries)}
+		o := CheckOptions{End: end, Now: second(3600), Coverage: &coverage.Coverage{}, Lookup: func(string, string) *audit.Account { return h }}
+		checker := NewChecker(o, func(r *Row) error {
+			if r.at().Equal(second(100)) {
+				rows = append(rows, describe(r))
+			}
+			return nil
+		})
+		join := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: attribution.JoinOptions{Now: o.Now}}
+		require.NoError(t, archive.ChangesOf(events, archive.Query{}, join, checker.Add))
+		require.NoError(t, checker.Flush())
+		return rows
+	}
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		delay, end := random.IntN(60), second(101+random.IntN(90))
+		request := mint(100, []int{201, 503, 504}[random.IntN(3)])
+		request.StageTimestamp = second(100 + delay)
+		events := []event.Event{request}
+		if random.IntN(2) == 0 {
+			events = append(events, auditlog.Commit(request, time.Duration(delay)*time.Second))
+		}
+		entries := []audit.Entry{entry(1, 100+delay, []string{"", "jane"}[random.IntN(2)])}
+		assert.Equal(t, answer(t, events, entries, time.Time{}), answer(t, events, entries, end), "seed %d", seed)
 	}
 }
 
