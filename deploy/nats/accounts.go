@@ -3,7 +3,8 @@ package nats
 
 import _ "embed"
 
-// Accounts is the text of accounts.conf.
-//
 //go:embed accounts.conf
-var Accounts string
+var accounts string
+
+// Accounts returns the text of accounts.conf.
+func Accounts() string { return accounts }

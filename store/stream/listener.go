@@ -56,7 +56,7 @@ var userPlaceholder = regexp.MustCompile(`nkey: @([A-Z]+)@`)
 
 // permittedUsers returns the users that have a key, with their permissions from accounts.conf.
 func permittedUsers(keys map[string]string) ([]*server.NkeyUser, error) {
-	text, names := natsconfig.Accounts, map[string]string{}
+	text, names := natsconfig.Accounts(), map[string]string{}
 	for name, key := range keys {
 		placeholder := "@" + strings.ToUpper(name) + "@"
 		switch {
