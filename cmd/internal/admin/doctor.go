@@ -52,8 +52,8 @@ OK, WARN or FAIL and suggests a fix, or SKIPPED if it does not apply (in JSON,
 appears in the audit log. Of Secrets it reads only metadata, except for the mint
 server's TLS Secret.
 
-It exits with status 1 if any check fails. With --victorialogs, and --nats for an
-external stream, it identifies the component at which audit events stop.`,
+It exits with status 1 if any check fails. With --victorialogs, and --nats in
+mode parts, it identifies the component at which audit events stop.`,
 		Example: `  mintlog doctor --victorialogs http://victoria-logs:9428
   mintlog doctor --victorialogs http://victoria-logs:9428 --nats nats://nats:4222 -o json`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },

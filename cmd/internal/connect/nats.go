@@ -27,7 +27,7 @@ type NATSFlags struct {
 }
 
 func (f *NATSFlags) Bind(flags *pflag.FlagSet) {
-	flags.StringVar(&f.URL, "nats", "", "URL of an external NATS with JetStream and sync_interval: always")
+	flags.StringVar(&f.URL, "nats", "", "URL of mintlog stream-server, or of a NATS with JetStream and sync_interval: always")
 	flags.Var(cli.Text{Value: &f.credentials, Check: cli.IsFile}, "nats-credentials", "credentials file for --nats")
 	flags.Var(cli.Text{Value: &f.nkey, Check: cli.IsFile}, "nats-nkey-file", "nkey seed file for --nats, instead of --nats-credentials")
 	flags.Var(cli.Text{Value: &f.caFile, Check: cli.IsFile}, "nats-ca-file", "PEM file with the only CAs to trust for --nats")
