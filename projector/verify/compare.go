@@ -57,13 +57,15 @@ var precedence = []archive.Reason{
 
 // compare adds the outcome for one account to the report.
 func (r *Report) compare(a *account, o *Options) {
-	c := comparison{account: a, options: o, all: slices.Concat(a.events, a.unsigned)}
+	c := comparison{account: a, options: o}
 	c.outcome = Unverified{Namespace: a.secret.Namespace, Credential: credentialOf(&a.secret)}
 	var err error
 	if c.ledger, err = ledger.Parse(a.secret.Annotations[ledger.Annotation]); err != nil {
 		c.outcome.Reason = ReasonBrokenLedger
 	} else {
 		r.Accounts++
+		c.dropLaterEvents()
+		c.all = slices.Concat(c.events, c.unsigned)
 		c.shown, _ = history.Parse(a.secret.Annotations[history.Annotation]) // an unreadable one differs from any other
 		if different := c.judge(); different != nil {
 			r.Histories = append(r.Histories, *different)
@@ -164,7 +166,10 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 		return archive.ReasonUnsigned
 	}
 	recent := func(at time.Time) bool { return c.options.Now.Sub(at).Abs() < settling }
-	if newest := c.ledger.Newest().At; recent(newest) || newest.After(c.options.Now) && time.Until(newest) < settling {
+	newest := c.ledger.Newest().At
+	followsCheck := newest.After(c.options.Now) || c.options.proof.isLater(newest.Add(ledger.ClockSkew))
+	changedMeanwhile := followsCheck && time.Until(newest) < settling // a date in the future must excuse nothing
+	if recent(newest) || changedMeanwhile {
 		return archive.ReasonPending
 	}
 	// A direct write changes the list of writers without adding a ledger entry.

@@ -8,6 +8,7 @@ import (
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector"
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -55,13 +56,30 @@ func (r *Report) addProof(p proof) {
 
 func (p proof) isLater(at time.Time) bool { return !p.end.IsZero() && at.After(p.end) }
 
+// lastChange returns the latest time, by any server's clock, at which the Secret may have been written before it was read.
+func (c *comparison) lastChange() time.Time {
+	times := []time.Time{c.ledger.Newest().At}
+	for _, fields := range c.secret.ManagedFields {
+		if fields.Time != nil {
+			times = append(times, fields.Time.Add(time.Second)) // the API server rounds it down
+		}
+	}
+	return slices.MaxFunc(times, time.Time.Compare).Add(ledger.ClockSkew)
+}
+
+// dropLaterEvents leaves out the events after the end of the check that cannot be compared: signed ones that the Secret
+// may predate, and unsigned ones, whose seal may be on its way.
+func (c *comparison) dropLaterEvents() {
+	isLater := func(e event.Event) bool { return c.options.proof.isLater(e.RequestReceivedTimestamp) }
+	lastChange := c.lastChange()
+	c.events = slices.DeleteFunc(c.events, func(e event.Event) bool { return isLater(e) && e.RequestReceivedTimestamp.After(lastChange) })
+	c.unsigned = slices.DeleteFunc(c.unsigned, isLater)
+}
+
 // differsOnlyLater reports whether an account has changed since the end of the check, and the archive confirms what its
 // history says about the time before.
 func (c *comparison) differsOnlyLater() bool {
-	p := c.options.proof
-	// The API server rounds the time of a write down to a second.
-	wasWrittenLater := c.isWritten(func(at time.Time) bool { return p.isLater(at.Add(time.Second)) })
-	if !wasWrittenLater && !p.isLater(c.ledger.Newest().At) {
+	if !c.options.proof.isLater(c.lastChange()) {
 		return false
 	}
 	different := c.rebuild(c.events, c.options.oldest)
@@ -72,8 +90,13 @@ func (c *comparison) agreesUntilEnd(different *projector.Rewritten) bool {
 	shown, rebuilt := different.Shown.Entries, different.Rebuilt.Entries
 	lacks := func(entries []history.Entry, entry history.Entry) bool {
 		inLedger, kept := c.entry(entry.Revision)
-		isDisplaced := len(entries) >= history.MaxEntries && entry.Revision < entries[len(entries)-1].Revision
-		return kept && !c.options.proof.isLater(inLedger.At) && !isDisplaced && !slices.Contains(entries, entry)
+		if !kept || c.options.proof.isLater(inLedger.At) {
+			return false
+		}
+		if isDisplaced := entry.Revision <= c.ledger.Newest().Revision-history.MaxEntries; isDisplaced {
+			return entry.By != "" && !c.ledger.Confirms(inLedger, entry.By) // no rebuilt history has it
+		}
+		return !slices.Contains(entries, entry)
 	}
 	return !slices.ContainsFunc(shown, func(e history.Entry) bool { return lacks(rebuilt, e) }) &&
 		!slices.ContainsFunc(rebuilt, func(e history.Entry) bool { return lacks(shown, e) })

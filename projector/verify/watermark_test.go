@@ -1,8 +1,18 @@
 package verify
 
 import (
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/store/history"
+	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 func TestChangesAfterTheWatermark(t *testing.T) {
@@ -20,5 +30,83 @@ func TestChangesAfterTheWatermark(t *testing.T) {
 			w.shown.Entries[0].By = "ivan"
 		}},
 		{"when it is overdue", "Inconclusive NoProbe account:Pending", func(w *world) { inTransit(w, 0, time.Hour) }},
+	})
+}
+
+// underTraffic generates a healthy account whose mints continue after the end of the check. Its ledger, its history, the
+// signed rows and the rows whose seal is on its way each end at a mint of their own.
+func underTraffic(t *testing.T, random *rand.Rand) (*world, *account, *Options) {
+	w, now := newWorld(t), hoursLater(12)
+	end := now.Add(-time.Duration(10+random.IntN(110)) * time.Second)
+	earlier, later := 1+random.IntN(14), 1+random.IntN(14)
+	inLedger := earlier + random.IntN(later+1)
+	projected := earlier + random.IntN(inLedger-earlier+1)
+	signed := earlier + random.IntN(later+1)
+	arrived := signed + random.IntN(earlier+later-signed+1)
+	earlierUntil := end.Add(-time.Duration(1+random.IntN(300)) * time.Second)
+	laterFrom := end.Add(time.Duration(1+random.IntN(130)) * time.Second)
+
+	a := &account{}
+	var book ledger.Ledger
+	for i := range earlier + later {
+		at := laterFrom.Add(time.Duration(i-earlier) * time.Second)
+		if i < earlier {
+			at = earlierUntil.Add(time.Duration(i-earlier) * time.Second)
+		}
+		events := w.mintAt(at)
+		events = append(events, auditlog.Write(events[2], 100*time.Millisecond, projectorUser, "patch"))
+		if i < inLedger {
+			book, w.secret.ManagedFields = w.book, []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: at.Truncate(time.Second)}}}
+		}
+		if i < projected {
+			shown := history.Entry{ID: w.book.Newest().ID, Revision: w.book.Newest().Revision, By: "jane", Response: history.Success}
+			w.shown.Entries = slices.Insert(w.shown.Entries[:min(i, history.MaxEntries-1)], 0, shown)
+		}
+		if projected <= i && i < inLedger {
+			events = events[:3] // the projector has not written yet
+		}
+		switch {
+		case i < signed:
+			a.events = append(a.events, events...)
+		case i < arrived:
+			a.unsigned = append(a.unsigned, events...)
+		}
+	}
+	w.book, a.secret = book, *w.secret
+	a.secret.Annotations = map[string]string{ledger.Annotation: book.Encode(), history.Annotation: w.shown.Encode()}
+	confirmed := a.events[len(a.events)-1].RequestReceivedTimestamp
+	return w, a, &Options{
+		Record: &w.record, OwnUsers: ownUsers, Now: now, proof: proof{end: end},
+		extent: extent{start: morning, oldest: morning, confirmed: confirmed},
+	}
+}
+
+func TestAccountUnderTraffic(t *testing.T) {
+	const seeds = 400
+	t.Run("is intact", func(t *testing.T) {
+		for seed := range uint64(seeds) {
+			_, a, o := underTraffic(t, rand.New(rand.NewPCG(seed, 0)))
+			var report Report
+			report.compare(a, o)
+			assert.Equal(t, "Intact", summary(report.conclude()), "seed %d", seed)
+		}
+	})
+	t.Run("is not intact with a forged name from before the end", func(t *testing.T) {
+		forged := 0
+		for seed := range uint64(seeds) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			w, a, o := underTraffic(t, random)
+			shown := &w.shown.Entries[random.IntN(len(w.shown.Entries))]
+			i := slices.IndexFunc(w.book.Entries, func(entry ledger.Entry) bool { return entry.ID == shown.ID })
+			if o.proof.isLater(w.book.Entries[i].At) {
+				continue
+			}
+			shown.By, forged = "ivan", forged+1
+			a.secret.Annotations[history.Annotation] = w.shown.Encode()
+			var report Report
+			report.compare(a, o)
+			assert.NotEqual(t, Intact, report.conclude().Result, "seed %d", seed)
+		}
+		require.Greater(t, forged, seeds/2)
 	})
 }
