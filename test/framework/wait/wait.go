@@ -20,14 +20,18 @@ func Until(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	began := time.Now()
+	var cause error
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		err := step(ctx)
 		if err == nil {
 			return nil
 		}
+		if cause == nil || ctx.Err() == nil { // a step that the deadline interrupted says less than the one before it
+			cause = err
+		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waited %s in vain (%w): %w", time.Since(began).Round(time.Second), ctx.Err(), err)
+			return fmt.Errorf("waited %s in vain (%w): %w", time.Since(began).Round(time.Second), ctx.Err(), cause)
 		case <-time.After(pause):
 		}
 	}
