@@ -83,7 +83,23 @@ func (c *comparison) differsOnlyLater() bool {
 		return false
 	}
 	different := c.rebuild(c.events, c.options.oldest)
-	return different == nil || c.agreesUntilEnd(different)
+	return different == nil || c.agreesUntilEnd(different) && !c.lacksEarlierEvidence()
+}
+
+// lacksEarlierEvidence reports whether the history lacks a finding or a writer that the events before the end of the
+// check produce.
+func (c *comparison) lacksEarlierEvidence() bool {
+	earlier := slices.DeleteFunc(slices.Clone(c.events), func(e event.Event) bool { return c.options.proof.isLater(e.RequestReceivedTimestamp) })
+	different := c.rebuild(earlier, c.options.oldest)
+	if different == nil {
+		return false
+	}
+	lacksFinding := func(f history.Finding) bool {
+		isShown := slices.ContainsFunc(c.shown.Findings, func(shown history.Finding) bool { return shown.Type == f.Type && shown.Revision == f.Revision })
+		return !isShown && f.Type != history.FindingRestored // a later commit ends that one
+	}
+	lacksWriter := func(name string) bool { return !slices.Contains(c.shown.Writers, name) }
+	return slices.ContainsFunc(different.Rebuilt.Findings, lacksFinding) || slices.ContainsFunc(different.Rebuilt.Writers, lacksWriter)
 }
 
 func (c *comparison) agreesUntilEnd(different *projector.Rewritten) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -109,4 +110,66 @@ func TestAccountUnderTraffic(t *testing.T) {
 		}
 		require.Greater(t, forged, seeds/2)
 	})
+}
+
+// A mint after the end of the check must not vouch for what was erased from the history before it.
+func TestErasureBeforeTheEnd(t *testing.T) {
+	for name, arrange := range map[string]func(*world) []event.Event{
+		"a finding": func(w *world) []event.Event {
+			events := w.projectedMint(0)
+			rival := events[2]
+			rival.ImpersonatedUser, rival.User.Username = &event.User{Username: "jane"}, "root"
+			rival.RequestReceivedTimestamp = rival.RequestReceivedTimestamp.Add(time.Millisecond)
+			return append(events, rival)
+		},
+		"a success that the ledger lacks": func(w *world) []event.Event {
+			return append(w.projectedMint(0), auditlog.Mint(hoursLater(1), 700))
+		},
+		"an entry": func(w *world) []event.Event { return w.mint(0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, now := newWorld(t), hoursLater(12)
+			events := arrange(w)
+			events = append(events, w.mintAt(now.Add(-100*time.Second))...)
+			events = append(events, auditlog.Write(events[len(events)-1], time.Second, projectorUser, "patch"))
+			newest := history.Entry{ID: w.book.Newest().ID, Revision: w.book.Newest().Revision, By: "jane", Response: history.Success}
+			w.shown.Entries = slices.Insert(w.shown.Entries, 0, newest)
+			assert.Equal(t, "Tampered account:differs", w.compareUntil(now.Add(-10*time.Second), now, events))
+			assert.Equal(t, "Inconclusive account:Pending", w.compareUntil(now.Add(-110*time.Second), now, events))
+		})
+	}
+}
+
+func TestWriterBeforeTheEnd(t *testing.T) {
+	for name, c := range map[string]struct {
+		writers      []string
+		writtenLater bool
+		want         string
+	}{
+		"shown, with a later write":  {[]string{"root"}, true, "Intact"},
+		"erased, with a later write": {nil, true, "Inconclusive account:Pending"},
+		"erased":                     {nil, false, "Tampered account:differs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, now := newWorld(t), hoursLater(12)
+			events := slices.Concat(w.projectedMint(0), w.writeDirectly(1), write(2, projectorUser))
+			if at := now.Add(-5 * time.Second); c.writtenLater {
+				events = append(events, auditlog.Write(auditlog.Mint(at, 800), 0, "ivan", "patch"))
+				w.secret.ManagedFields = []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: at}}}
+			}
+			w.shown.Writers = c.writers
+			assert.Equal(t, c.want, w.compareUntil(now.Add(-20*time.Second), now, events))
+		})
+	}
+}
+
+// compareUntil summarizes the comparison of the account with signed events, in a check that ends before now.
+func (w *world) compareUntil(end, now time.Time, events []event.Event) string {
+	w.secret.Annotations = map[string]string{ledger.Annotation: w.book.Encode(), history.Annotation: w.shown.Encode()}
+	var report Report
+	report.compare(&account{secret: *w.secret, events: slices.Clone(events)}, &Options{
+		Record: &w.record, OwnUsers: ownUsers, Now: now, proof: proof{end: end},
+		extent: extent{start: morning, oldest: morning, confirmed: now},
+	})
+	return summary(report.conclude())
 }
