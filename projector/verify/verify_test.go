@@ -139,3 +139,15 @@ func TestEventsReachTheirAccountAcrossCompressedBlocks(t *testing.T) {
 	}))
 	assert.EqualValues(t, accounts*each, matching.Load())
 }
+
+func TestUnsignedEventsStayApart(t *testing.T) {
+	h := newHistories()
+	secret, e := minted("app", time.Now())
+	h.addSecret(secret)
+	for _, unsigned := range []bool{true, false, true} {
+		h.addEvent(e, unsigned)
+	}
+	var signedAndUnsigned []int
+	require.NoError(t, h.each(t.Context(), func(a *account) { signedAndUnsigned = []int{len(a.events), len(a.unsigned)} }))
+	assert.Equal(t, []int{1, 2}, signedAndUnsigned)
+}

@@ -166,3 +166,24 @@ func FuzzScan(f *testing.F) {
 		}
 	})
 }
+
+func TestEventDelivery(t *testing.T) {
+	for _, count := range []int{1, eventsPerDelivery, 2*eventsPerDelivery + 1} {
+		for _, end := range []error{io.EOF, io.ErrUnexpectedEOF} {
+			t.Run(fmt.Sprintf("%d events, then %v", count, end), func(t *testing.T) {
+				events := auditlog.Mints(start, 0, count)
+				var log strings.Builder
+				for _, e := range events {
+					log.WriteString(auditlog.Line(e, "") + "\n")
+				}
+				compressed := auditlog.Gzip(log.String())
+				if end != io.EOF {
+					compressed = compressed[:len(compressed)-4] // of the trailer
+				}
+				r, got := scanText(t, compressed)
+				require.Equal(t, end != io.EOF, r.Err != nil, "%v", r.Err)
+				require.ElementsMatch(t, auditlog.Identities(events), auditlog.Identities(got))
+			})
+		}
+	}
+}

@@ -92,6 +92,9 @@ func TestChecker(t *testing.T) {
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
+		"a request just after the range": {
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{End: second(100)},
+		},
 		"a request just before the range": {
 			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{Start: second(101)},
 		},
