@@ -100,18 +100,22 @@ func TestPairingOfRetriedMints(t *testing.T) {
 	}
 }
 
-// In a log without commits, a request that the history names has not failed, even if its entry is after the range.
+// In a log without commits, a request that the history names is Done, even if its entry is after the range.
 func TestNamedRequestAtTheEndOfTheRange(t *testing.T) {
-	request, named := mint(100, 504), entry(1, 130, "jane")
-	request.StageTimestamp = second(160)
-	named.Succeeded, named.ResponseUnknown = false, true
-	h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: []audit.Entry{named}}
-	var rows []string
-	o := CheckOptions{End: second(101), Now: second(3600), Coverage: &coverage.Coverage{}, Listed: []*audit.Account{h}}
-	checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
-	join := attribution.JoinOptions{Now: o.Now, Account: func(*event.Event) *attribution.Account { return h.ForJoin() }}
-	options := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}
-	require.NoError(t, archive.ChangesOf([]event.Event{request}, archive.Query{}, options, checker.Add))
-	require.NoError(t, checker.Flush())
-	require.Equal(t, []string{"100 Unknown jane"}, rows)
+	for name, end := range map[string]time.Time{"entry in the range": {}, "entry after the range": second(101)} {
+		t.Run(name, func(t *testing.T) {
+			request, named := mint(100, 504), entry(1, 130, "jane")
+			request.StageTimestamp = second(160)
+			named.Succeeded, named.ResponseUnknown = false, true
+			h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: []audit.Entry{named}}
+			var rows []string
+			o := CheckOptions{End: end, Now: second(3600), Coverage: &coverage.Coverage{}, Listed: []*audit.Account{h}}
+			checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
+			join := attribution.JoinOptions{Now: o.Now, Account: func(*event.Event) *attribution.Account { return h.ForJoin() }}
+			options := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}
+			require.NoError(t, archive.ChangesOf([]event.Event{request}, archive.Query{}, options, checker.Add))
+			require.NoError(t, checker.Flush())
+			require.Equal(t, []string{"100 Done jane"}, rows)
+		})
+	}
 }
