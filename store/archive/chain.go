@@ -7,7 +7,6 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -208,23 +208,27 @@ func decompress(body []byte) (map[string][]byte, error) {
 	}
 	lines := map[string][]byte{}
 	err = readLines(plain, func(line []byte) error {
-		var r struct {
-			EventID, Revision string
-			ChangeID          string `json:"change_id"`
+		if length, _ := jsonscan.Skip(line); length < 0 || line[0] != '{' {
+			return errors.New("not a JSON object")
 		}
-		if err := json.Unmarshal(line, &r); err != nil {
-			return err
-		}
-		if r.ChangeID != "" {
-			r.EventID = change.Identity(r.ChangeID, r.Revision)
-		}
-		lines[r.EventID] = append(bytes.Clone(line), '\n')
+		lines[lineIdentity(line)] = slices.Concat(line, []byte("\n"))
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open a batch: %w", err)
 	}
 	return lines, nil
+}
+
+// lineIdentity scans the row instead of decoding it, because each start reads up to half a million.
+func lineIdentity(line []byte) string {
+	if id := jsonscan.Text(line, fieldEventID); id != "" {
+		return id
+	}
+	if id := jsonscan.Text(line, "change_id"); id != "" {
+		return change.Identity(id, jsonscan.Text(line, "revision"))
+	}
+	return ""
 }
 
 func openEnvelope(value []byte) (e envelope, body []byte, err error) {
