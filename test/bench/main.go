@@ -1,7 +1,7 @@
 // Command bench measures mintlog on real servers, each figure side by side with what it is compared to, in one run, and
 // prints one table. These are ratios and medians of a noisy machine: it judges nothing.
 //
-//	go run ./test/bench                    everything, in up to an hour
+//	go run ./test/bench                    everything, in about two hours
 //	go run ./test/bench -run scan,webhook  these alone
 //	go run ./test/bench -list              what there is
 package main
