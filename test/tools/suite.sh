@@ -26,7 +26,7 @@ case ${1:-} in
     # These take longest or mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
     echo "running the tests: the first result takes about three minutes"
     export MINTLOG_NO_SYSTEM_PACKAGES=1 MINTLOG_NO_CONTROLLER_MANAGER=1
-    run -p 4 -skip "$expression" <<<"./test/compat ./store/stream ./test/suites/e2e ./mint/controller ./store/archive $main"
+    run -p 4 -skip "$expression" <<<"./test/compat ./store/stream ./test/suites/e2e ./mint/controller ./projector/verify ./store/archive $main"
     ;;
   extended)
     mixed=
