@@ -112,7 +112,12 @@ func (r *changesRun) archive(ctx context.Context, withRows bool) (float64, error
 	ended := make(chan error, 1)
 	go func() { ended <- archive.NewArchiver(o).Run(ctx) }()
 	defer func() { cancel(); <-ended }()
-	return rateOf(ctx, float64(r.events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") })
+	rate, err := rateOf(ctx, float64(r.events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") })
+	if err != nil {
+		return 0, err
+	}
+	// The count includes seals, so it can be reached early. The next archiver would wait for the last batch's redelivery.
+	return rate, r.stream.AwaitHandled(ctx, stream.ArchiverBatches, 100*time.Millisecond)
 }
 
 func (r *changesRun) startArchiver(ctx context.Context) (*process.Process, error) {
