@@ -110,6 +110,9 @@ func (c *comparison) judge() *projector.Rewritten {
 		c.reportLacking(c.lacking(c.all), c.options.start, false)
 		return nil
 	}
+	if slices.ContainsFunc(c.shown.Entries, c.ledgerRefutes) {
+		return different
+	}
 	cause := c.explain(c.events)
 	if cause == "" && len(c.unsigned) > 0 && c.explain(c.all) != "" {
 		cause = archive.ReasonUnsigned
@@ -126,6 +129,14 @@ func (c *comparison) judge() *projector.Rewritten {
 		c.reportLacking(c.lacking(c.all), c.options.start, false)
 	}
 	return nil
+}
+
+// ledgerRefutes reports whether a history entry names another user than the ledger's digest. No delay or gap explains
+// that, because the projector writes only names that the ledger confirms.
+func (c *comparison) ledgerRefutes(shown history.Entry) bool {
+	entry, kept := c.entry(shown.Revision)
+	isNamed := kept && entry.ID == shown.ID && shown.By != ""
+	return isNamed && !c.ledger.Confirms(entry, shown.By)
 }
 
 // rebuild returns nil if the events produce the history on the Secret. For ledger entries before since that have no
@@ -267,7 +278,9 @@ func (c *comparison) explainSurplus(rebuilt history.History) archive.Reason {
 		slices.ContainsFunc(rebuilt.Writers, func(name string) bool { return !slices.Contains(c.shown.Writers, name) }) {
 		return ""
 	}
-	if c.isWritten(func(at time.Time) bool { return at.After(c.options.confirmed) }) {
+	// A later batch does not show that an earlier event is sealed: another replica may still hold it.
+	mayBeInTransit := func(at time.Time) bool { return at.After(c.options.confirmed) || c.options.proof.isLater(at) }
+	if c.isWritten(mayBeInTransit) {
 		return archive.ReasonPending
 	}
 	from := c.ledger.Newest().At

@@ -26,7 +26,7 @@ func TestChangesAfterTheWatermark(t *testing.T) {
 	checkCauses(t, []causeCase{
 		{"after it", "Intact", func(w *world) { inTransit(w, 0, time.Minute) }},
 		{"before it", "Inconclusive account:Pending", func(w *world) { inTransit(w, 30*time.Second, 20*time.Second) }},
-		{"with an older name forged", "Inconclusive account:Pending", func(w *world) {
+		{"with an older name forged", "Tampered account:differs", func(w *world) {
 			inTransit(w, 0, time.Minute)
 			w.shown.Entries[0].By = "ivan"
 		}},
@@ -92,23 +92,16 @@ func TestAccountUnderTraffic(t *testing.T) {
 			assert.Equal(t, "Intact", summary(report.conclude()), "seed %d", seed)
 		}
 	})
-	t.Run("is not intact with a forged name from before the end", func(t *testing.T) {
-		forged := 0
+	t.Run("is tampered with if any name is forged", func(t *testing.T) {
 		for seed := range uint64(seeds) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			w, a, o := underTraffic(t, random)
-			shown := &w.shown.Entries[random.IntN(len(w.shown.Entries))]
-			i := slices.IndexFunc(w.book.Entries, func(entry ledger.Entry) bool { return entry.ID == shown.ID })
-			if o.proof.isLater(w.book.Entries[i].At) {
-				continue
-			}
-			shown.By, forged = "ivan", forged+1
+			w.shown.Entries[random.IntN(len(w.shown.Entries))].By = "ivan"
 			a.secret.Annotations[history.Annotation] = w.shown.Encode()
 			var report Report
 			report.compare(a, o)
-			assert.NotEqual(t, Intact, report.conclude().Result, "seed %d", seed)
+			require.Equal(t, "Tampered account:differs", summary(report.conclude()), "seed %d", seed)
 		}
-		require.Greater(t, forged, seeds/2)
 	})
 }
 
