@@ -309,6 +309,9 @@ func (a *Archiver) deliver(ctx context.Context, running *sync.WaitGroup) error {
 			defer done()
 			running.Go(func() { keep(ctx, &b.Delivery) })
 			a.store(ctx, b)
+			if stopping := ctx.Err() != nil; stopping {
+				_ = b.NakWithDelay(a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
+			}
 		})
 	}
 	return err

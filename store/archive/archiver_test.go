@@ -117,6 +117,20 @@ func TestNothingIsRepeatedAfterAStopBetweenInsertAndAcknowledgement(t *testing.T
 	assert.Equal(t, 310, v.rows())
 }
 
+func TestBatchHandover(t *testing.T) {
+	t.Parallel()
+	v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
+	require.NoError(t, s.Publish(t.Context(), mints(0, 1)))
+	_, stop := startArchiver(t, ArchiverOptions{Archive: v.archive(), Stream: s, Settle: time.Hour})
+	wait.True(t, func() bool { return v.rows() == 1 })
+	stop()
+
+	b, err := s.NextBatch(t.Context(), 20*time.Second) // the stream alone would redeliver it after a minute
+	require.NoError(t, err)
+	require.NotNil(t, b, "the stopped archiver must return its batch")
+	assert.EqualValues(t, 2, b.Delivered)
+}
+
 func TestAnEventThatWasSealedAndNotAcknowledgedIsNotSealedAgain(t *testing.T) {
 	t.Parallel()
 	v, s := startVictoriaLogs(t), openStream(t, t.TempDir())
