@@ -199,7 +199,7 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	since, lacking := c.options.oldest, c.lacking(finalRequests(events))
 	for _, entry := range lacking {
 		since = slices.MaxFunc([]time.Time{since, entry.At.Add(time.Microsecond)}, time.Time.Compare)
-		events = slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return e.AuditID == entry.AuditID && e.Stage == event.RequestReceived })
+		events = c.withoutReceptions(entry, events)
 	}
 	different = c.rebuild(events, since)
 	lastWrite := c.lastHistoryWrite()
@@ -221,7 +221,7 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	if rest := c.withoutContested(events, lastWrite); len(rest) < len(events) && c.explain(rest) != "" {
 		return ReasonProjectorBehind
 	}
-	return ""
+	return c.explainByLostRequests(events)
 }
 
 // withoutContested leaves out the requests of the unnamed entries that were contested when the projector last wrote.
