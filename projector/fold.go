@@ -89,6 +89,10 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 	case match.OtherUser:
 		return nil, finding(history.FindingMismatch, history.MismatchMessage)
 	case match.CallerReceived:
+		// A success on the Secret rests on a final event, which is no longer in the evidence after a reinstall.
+		if kept, conflicts := a.before(entry); len(kept) > 0 && kept[0].Response == history.Success {
+			return kept, conflicts
+		}
 		// The end of the request is missing. Where others began one like it, or more is missing, it may be another's.
 		if len(others) > 0 || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool { return g.Open() && g.Explains(entry.At) }) {
 			return nil, nil
