@@ -278,9 +278,7 @@ func (c *comparison) explainSurplus(rebuilt history.History) archive.Reason {
 		slices.ContainsFunc(rebuilt.Writers, func(name string) bool { return !slices.Contains(c.shown.Writers, name) }) {
 		return ""
 	}
-	// A later batch does not show that an earlier event is sealed: another replica may still hold it.
-	mayBeInTransit := func(at time.Time) bool { return at.After(c.options.confirmed) || c.options.proof.isLater(at) }
-	if c.isWritten(mayBeInTransit) {
+	if c.isWritten(func(at time.Time) bool { return c.mayBeInTransit(at, findings) }) {
 		return archive.ReasonPending
 	}
 	from := c.ledger.Newest().At

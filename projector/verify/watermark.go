@@ -67,6 +67,26 @@ func (c *comparison) lastChange() time.Time {
 	return slices.MaxFunc(times, time.Time.Compare).Add(ledger.ClockSkew)
 }
 
+// mayBeInTransit reports whether a write of the Secret can have added findings or writers whose events the archive
+// does not have yet. Before the watermark it has all. After it, a later batch proves nothing, because another replica
+// may still hold the event.
+func (c *comparison) mayBeInTransit(written time.Time, findings []history.Finding) bool {
+	isFuture := written.After(c.options.Now.Add(settling)) && time.Until(written) > settling
+	concernsEarlierEntry := slices.ContainsFunc(findings, func(f history.Finding) bool {
+		entry, kept := c.entry(f.Revision)
+		return kept && !c.options.proof.isLater(entry.At.Add(settling))
+	})
+	switch {
+	case isFuture:
+		return false
+	case written.After(c.options.confirmed):
+		return true
+	case concernsEarlierEntry:
+		return false
+	}
+	return c.options.proof.isLater(written.Add(time.Second + ledger.ClockSkew)) // the API server rounds it down
+}
+
 // dropLaterEvents leaves out the events after the end of the check that cannot be compared: signed ones that the Secret
 // may predate, and unsigned ones, whose seal may be on its way.
 func (c *comparison) dropLaterEvents() {
