@@ -44,6 +44,8 @@ const (
 	callTimeout = 20 * time.Second
 	// keepInterval is how often the stream is told that a batch is still in hand.
 	keepInterval = 20 * time.Second
+	// A stopped archiver's batch is redelivered after handoverFactor times Visible, so that a slow insert is not repeated.
+	handoverFactor = 5
 	// retentionAge is how long VictoriaLogs' configuration is taken to be what it was.
 	retentionAge = 10 * time.Minute
 )
@@ -310,7 +312,7 @@ func (a *Archiver) deliver(ctx context.Context, running *sync.WaitGroup) error {
 			running.Go(func() { keep(ctx, &b.Delivery) })
 			a.store(ctx, b)
 			if stopping := ctx.Err() != nil; stopping {
-				_ = b.NakWithDelay(a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
+				_ = b.NakWithDelay(handoverFactor * a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
 			}
 		})
 	}
