@@ -88,6 +88,8 @@ type comparison struct {
 	ledger  ledger.Ledger
 	shown   history.History
 	all     []event.Event // signed or not
+	// undecided are the revisions that are left out of the comparison.
+	undecided []int64
 
 	outcome Unverified
 	losses  []gap.Gap
@@ -114,6 +116,9 @@ func (c *comparison) judge() *projector.Rewritten {
 		return different
 	}
 	cause := c.explain(c.events)
+	if cause == "" {
+		cause = c.explainByLostRequests()
+	}
 	if cause == "" && len(c.unsigned) > 0 && c.explain(c.all) != "" {
 		cause = archive.ReasonUnsigned
 	}
@@ -148,10 +153,17 @@ func (c *comparison) rebuild(events []event.Event, since time.Time) *projector.R
 		rebuild.Take(e)
 	}
 	// Differences would silently skip an account that changed recently. explain reports that instead.
-	if different := rebuild.Differences(since, c.ledger.Newest().At.Add(time.Hour), c.options.Record.Gaps); len(different) > 0 && !reworded(different[0]) {
-		return &different[0]
+	differences := rebuild.Differences(since, c.ledger.Newest().At.Add(time.Hour), c.options.Record.Gaps)
+	if len(differences) == 0 {
+		return nil
 	}
-	return nil
+	different := differences[0]
+	different.Shown, different.Rebuilt = c.withoutUndecided(different.Shown), c.withoutUndecided(different.Rebuilt)
+	differsOnlyInUndecided := len(c.undecided) > 0 && different.Shown.Encode() == different.Rebuilt.Encode()
+	if differsOnlyInUndecided || reworded(different) {
+		return nil
+	}
+	return &different
 }
 
 // reworded reports whether two histories differ only in the messages of their findings, which a release may change.
@@ -221,7 +233,7 @@ func (c *comparison) explain(events []event.Event) archive.Reason {
 	if rest := c.withoutContested(events, lastWrite); len(rest) < len(events) && c.explain(rest) != "" {
 		return ReasonProjectorBehind
 	}
-	return c.explainByLostRequests(events)
+	return ""
 }
 
 // withoutContested leaves out the requests of the unnamed entries that were contested when the projector last wrote.

@@ -12,8 +12,6 @@ import (
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
-	"github.com/mintlog/mintlog/store/history"
-	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // An extent is what the archive can speak for, once its rows have been checked.
@@ -81,33 +79,6 @@ func (c *comparison) withoutReceptions(entry coverage.Entry, events []event.Even
 		return events
 	}
 	return rest
-}
-
-// explainByLostRequests explains a history that rests on requests of which the archive may have lost only some. The
-// ones that are left can produce another entry, so they count as lost too.
-func (c *comparison) explainByLostRequests(events []event.Event) (reason archive.Reason) {
-	rest := slices.Clone(events)
-	for _, entry := range c.ledger.Entries {
-		loss, mayBeLost := c.options.archiveCoverage.Explain(entry.At.Add(-settling), entry.At.Add(settling))
-		if mayBeLost && !c.isDecided(entry, events) {
-			rest = slices.DeleteFunc(rest, func(e event.Event) bool { return match.Relate(c.ledger, entry, e) != match.Unrelated })
-			reason = reasons[loss.Cause]
-		}
-	}
-	if len(rest) == len(events) || c.explain(rest) == "" {
-		return ""
-	}
-	return reason
-}
-
-// isDecided reports whether the events suffice to check an entry, whatever else was lost: they have the caller's
-// successful request, and the history claims no second one.
-func (c *comparison) isDecided(entry ledger.Entry, events []event.Event) bool {
-	hasSuccess := slices.ContainsFunc(events, func(e event.Event) bool {
-		return match.Relate(c.ledger, entry, e) == match.Exact && e.Outcome() == event.Succeeded
-	})
-	hasFinding := slices.ContainsFunc(c.shown.Findings, func(f history.Finding) bool { return f.Revision == entry.Revision })
-	return hasSuccess && !hasFinding
 }
 
 // reportLacking records why the archive lacks the entries since a time, and reports whether there are any. needed says

@@ -79,6 +79,41 @@ func TestPartlyLostRequests(t *testing.T) {
 		}
 	})
 
+	// The first mint is inside the loss, and has lost nothing. The second is two hours later.
+	conflict := history.Finding{Type: history.FindingConflict, Revision: 1}
+	for name, c := range map[string]struct {
+		arrange func(*world) []event.Event
+		want    string
+	}{
+		"explain no mismatch in place of a signed success": {func(w *world) []event.Event {
+			w.shown.Entries, w.shown.Findings = w.shown.Entries[:1], []history.Finding{{Type: history.FindingMismatch, Revision: 1}}
+			return nil
+		}, "Tampered account:differs"},
+		"explain no conflict in place of a signed success": {func(w *world) []event.Event {
+			w.shown.Entries = w.shown.Entries[:1]
+			return nil
+		}, "Tampered account:differs"},
+		"explain no impersonator beside a conflict": {func(w *world) []event.Event {
+			w.shown.Entries[1].ImpersonatedBy = "ivan"
+			return nil
+		}, "Tampered account:differs"},
+		"explain no erased writer": {func(w *world) []event.Event {
+			return slices.Concat(w.writeDirectly(3), write(4, projectorUser))
+		}, "Tampered account:differs"},
+		"explain no erased finding outside them": {func(*world) []event.Event {
+			return slices.Concat([]event.Event{auditlog.Mint(hoursLater(3), 700)}, write(4, projectorUser))
+		}, "Tampered account:differs"},
+		"do not hide that the projector is behind": {func(w *world) []event.Event { return w.mint(3) }, "Inconclusive account:ProjectorBehind"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			events := slices.Concat(w.projectedMint(0), w.projectedMint(2))
+			w.shown.Findings = []history.Finding{conflict}
+			events = append(events, c.arrange(w)...)
+			assert.Equal(t, c.want, w.compareAfterLoss(hoursLater(0), hoursLater(0).Add(time.Second), events))
+		})
+	}
+
 	// The first mint has a conflict, and the archive lacks the rival. The second is two hours later.
 	for name, c := range map[string]struct {
 		lossAtHour int
