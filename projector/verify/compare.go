@@ -88,8 +88,8 @@ type comparison struct {
 	ledger  ledger.Ledger
 	shown   history.History
 	all     []event.Event // signed or not
-	// undecided are the revisions that are left out of the comparison.
-	undecided []int64
+	// undecided are the entries that are left out of the comparison.
+	undecided []ledger.Entry
 
 	outcome Unverified
 	losses  []gap.Gap
@@ -116,11 +116,11 @@ func (c *comparison) judge() *projector.Rewritten {
 		return different
 	}
 	cause := c.explain(c.events)
-	if cause == "" {
-		cause = c.explainByLostRequests()
-	}
 	if cause == "" && len(c.unsigned) > 0 && c.explain(c.all) != "" {
 		cause = archive.ReasonUnsigned
+	}
+	if cause == "" {
+		cause = c.explainByLostRequests()
 	}
 	switch cause {
 	case "":
@@ -140,8 +140,7 @@ func (c *comparison) judge() *projector.Rewritten {
 // that, because the projector writes only names that the ledger confirms.
 func (c *comparison) ledgerRefutes(shown history.Entry) bool {
 	entry, kept := c.entry(shown.Revision)
-	isNamed := kept && entry.ID == shown.ID && shown.By != ""
-	return isNamed && !c.ledger.Confirms(entry, shown.By)
+	return kept && entry.ID == shown.ID && !c.ledger.Confirms(entry, shown.By)
 }
 
 // rebuild returns nil if the events produce the history on the Secret. For ledger entries before since that have no
@@ -331,7 +330,7 @@ func (c *comparison) predatesLedger(different *projector.Rewritten, lastWrite ti
 	}
 	for _, shown := range c.shown.Entries {
 		entry, kept := c.entry(shown.Revision)
-		if kept && (entry.ID != shown.ID || !c.ledger.Confirms(entry, shown.By)) {
+		if kept && entry.ID != shown.ID {
 			return false
 		}
 	}

@@ -17,7 +17,7 @@ func (c *comparison) explainByLostRequests() archive.Reason {
 	for _, entry := range c.ledger.Entries {
 		loss, mayBeLost := c.options.archiveCoverage.Explain(entry.At.Add(-settling), entry.At.Add(settling))
 		if mayBeLost && !c.isDecided(entry) {
-			rest.undecided = append(rest.undecided, entry.Revision)
+			rest.undecided = append(rest.undecided, entry)
 			rest.doubt(reasons[loss.Cause])
 		}
 	}
@@ -50,9 +50,9 @@ func (c *comparison) isDecided(entry ledger.Entry) bool {
 
 // withoutUndecided returns a history without what it says about the requests of the undecided entries.
 func (c *comparison) withoutUndecided(h history.History) history.History {
-	for _, revision := range c.undecided {
-		h.Entries = slices.DeleteFunc(slices.Clone(h.Entries), func(e history.Entry) bool { return e.Revision == revision })
-		h.Findings = slices.DeleteFunc(slices.Clone(h.Findings), func(f history.Finding) bool { return isAboutRequests(f, revision) })
+	for _, entry := range c.undecided {
+		h.Entries = slices.DeleteFunc(slices.Clone(h.Entries), func(e history.Entry) bool { return e.ID == entry.ID && e.Revision == entry.Revision })
+		h.Findings = slices.DeleteFunc(slices.Clone(h.Findings), func(f history.Finding) bool { return isAboutRequests(f, entry.Revision) })
 	}
 	return h
 }

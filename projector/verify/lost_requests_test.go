@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,14 +34,14 @@ func abortedRival(request event.Event, user, as string) []event.Event {
 }
 
 // compareAfterLoss summarizes the comparison with the events that an accepted loss in VictoriaLogs has left.
-func (w *world) compareAfterLoss(from, until time.Time, events []event.Event) string {
+func (w *world) compareAfterLoss(from, until time.Time, events []event.Event, unsigned ...event.Event) string {
 	now := hoursLater(12)
 	w.record.Gaps = []gap.Gap{{Source: gap.Archive + "rows", From: from, Until: until, FoundAt: until, AcceptedAt: until}}
 	w.secret.Annotations = map[string]string{ledger.Annotation: w.book.Encode(), history.Annotation: w.shown.Encode()}
 	o := &Options{Record: &w.record, OwnUsers: ownUsers, Now: now}
 	o.extent = newExtent(o, &archive.Verdict{First: hoursLater(-1), Last: now}, 0)
 	var report Report
-	report.compare(&account{secret: *w.secret, events: slices.Clone(events)}, o)
+	report.compare(&account{secret: *w.secret, events: slices.Clone(events), unsigned: unsigned}, o)
 	return summary(report.conclude())
 }
 
@@ -77,6 +78,25 @@ func TestPartlyLostRequests(t *testing.T) {
 			})
 			require.NotContains(t, w.compareAfterLoss(from, until, left), Tampered, "seed %d", seed)
 		}
+	})
+
+	t.Run("do not hide unsigned rows that explain the history", func(t *testing.T) {
+		w := newWorld(t)
+		events := slices.Concat(w.projectedMint(0), w.projectedMint(2))
+		rival := abortedRival(events[2], "root", "jane")
+		w.project(slices.Concat(events, rival))
+		unprojected := w.mint(3)
+		assert.Equal(t, "Inconclusive account:Unsigned", w.compareAfterLoss(hoursLater(0), hoursLater(0).Add(time.Second), slices.Concat(events, unprojected), rival...))
+	})
+
+	t.Run("explain no entry with another ID", func(t *testing.T) {
+		w := newWorld(t)
+		first := w.projectedMint(0)
+		events := slices.Concat(abortedRival(first[2], "jane", ""), w.projectedMint(2))
+		lostUntil := hoursLater(0).Add(time.Second)
+		require.Equal(t, "Inconclusive account:AcceptedGap", w.compareAfterLoss(hoursLater(0), lostUntil, events))
+		w.shown.Entries[1].ID, w.shown.Entries[1].By = strings.Repeat("f", 32), "ivan"
+		assert.Equal(t, "Tampered account:differs", w.compareAfterLoss(hoursLater(0), lostUntil, events))
 	})
 
 	// The first mint is inside the loss, and has lost nothing. The second is two hours later.

@@ -130,7 +130,7 @@ func (c *comparison) agreesUntilEnd(different *projector.Rewritten) bool {
 			return false
 		}
 		if isDisplaced := entry.Revision <= c.ledger.Newest().Revision-history.MaxEntries; isDisplaced {
-			return entry.By != "" && !c.ledger.Confirms(inLedger, entry.By) // no rebuilt history has it
+			return entry.ID != inLedger.ID // no rebuilt history has it, and judge has checked its name
 		}
 		return !slices.Contains(entries, entry)
 	}
