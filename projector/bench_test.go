@@ -193,6 +193,7 @@ func (a *applicant) operate(caller string, changes ...func(*event.Event)) event.
 		book = book.Append(ledger.Entry{
 			ID: newID(a.t), Operation: ledger.Mint, At: time.Now(), AuditID: id,
 			Caller: book.CallerDigest(id, caller), Stored: book.StoredDigest(id, []byte(stored)),
+			Sender: senderDigestOf(a.requestOf(id, caller, began, changes...)),
 		})
 		secret.Annotations[ledger.Annotation] = book.Encode()
 		secret.Data["password"] = []byte(stored)

@@ -10,15 +10,16 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// withoutContested leaves out the requests of each contested ledger entry, so that the history keeps what it says about
-// the entry. The account is folded again when the other user's request ends or settles, or when a replay brings the
-// request again.
+// withoutContested leaves out the requests of each contested or refuted ledger entry, so that the history keeps what it
+// says about the entry. The account is folded again when the other user's request ends or settles, or when a replay
+// brings the request again.
 func (l *Loop) withoutContested(a Account, evidence, fresh []event.Event) []event.Event {
 	for _, entry := range a.Ledger.Entries {
 		related := func(e event.Event) bool { return match.Relate(a.Ledger, entry, e) != match.Unrelated }
 		wasReplayed := slices.ContainsFunc(fresh, func(e event.Event) bool { return e.Source == coverage.ReplaySource && related(e) })
-		if !wasReplayed && l.contested(a, entry, evidence) {
-			evidence = slices.DeleteFunc(slices.Clone(evidence), related)
+		awaitsRival := !wasReplayed && l.contested(a, entry, evidence)
+		if awaitsRival || match.IsRefuted(a.Ledger, entry, evidence) {
+			evidence = match.WithoutRequests(a.Ledger, entry, evidence)
 		}
 	}
 	return evidence

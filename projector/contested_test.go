@@ -44,6 +44,7 @@ func TestContestedRequest(t *testing.T) {
 	replay := func(s scene, e event.Event) {
 		e.Source = coverage.ReplaySource
 		require.NoError(s.t, s.stream.Publish(coverage.NewReplay(s.t.Context()), []event.Event{e}))
+		s.published++
 	}
 
 	t.Run("nobody is named while the other request can still end", func(t *testing.T) {
@@ -83,6 +84,18 @@ func TestContestedRequest(t *testing.T) {
 		s.publish(s.reception, s.timedOut)
 		s.drained()
 		assert.Equal(t, []string{"jane?"}, s.account.names())
+	})
+	t.Run("a replay without the other request names nobody if the ledger has its sender", func(t *testing.T) {
+		s := setUp(t, time.Second)
+		sentFrom("jane", "")(&s.timedOut)
+		lose(t, s, time.Now())
+		s.publish(s.reception, s.timedOut)
+		s.drained()
+		replay(s, s.reception)
+		s.drained()
+		assert.Empty(t, s.account.names())
+		replay(s, s.success)
+		requireConflict(t, s)
 	})
 	t.Run("a replay without the other request settles it", func(t *testing.T) {
 		s := setUp(t, time.Second)

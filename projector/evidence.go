@@ -108,6 +108,7 @@ func reduce(e event.Event) event.Event {
 			reduced.ResponseStatus.Message = s.Message // the one that says that nothing was written
 		}
 	}
+	match.KeepSender(&reduced, &e)
 	return reduced
 }
 
@@ -150,6 +151,10 @@ func (a Account) evidence(events []event.Event, own []string) []event.Event {
 	kept := append(a.outOfBand(events, own), a.uncommitted(events)...)
 	for _, entry := range a.Ledger.Entries {
 		_, requests, others := match.Candidates(a.Ledger, entry, events)
+		likeliest, found := match.LikeliestSender(a.Ledger, entry, events)
+		if found && !slices.ContainsFunc(requests, func(e event.Event) bool { return e.Identity() == likeliest.Identity() }) {
+			requests = append(requests, likeliest)
+		}
 		kept = slices.Concat(kept, requests, others, a.commits(entry, events, own))
 	}
 	return append(kept, a.confirmedWrites(events, own)...)

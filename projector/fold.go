@@ -7,7 +7,8 @@
 //
 // Such a request is not attributed while another user's request with the same audit ID can still end (contested.go),
 // because that user may have impersonated the caller. The projector does not read refusals, so it waits a minute, or for
-// the replay of its own gap. Only the timing changes: the fold, and so verify, reach the same result.
+// the replay of its own gap. It is never attributed if the ledger has another sender (match.IsRefuted). Fold does not
+// apply these rules, so verify accepts both results.
 //
 // A direct write names a user only if there is one candidate, because the last writer of a Secret need not have set the
 // password. The events of direct writes are copied to a second key of the evidence bucket, because 0.3.0 removes them from

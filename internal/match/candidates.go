@@ -46,6 +46,11 @@ func Rivals(book ledger.Ledger, entry ledger.Entry, events []event.Event) []even
 	})
 }
 
+// WithoutRequests returns a copy of the events without those that are related to an entry.
+func WithoutRequests(book ledger.Ledger, entry ledger.Entry, events []event.Event) []event.Event {
+	return slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return Relate(book, entry, e) != Unrelated })
+}
+
 // bestPerActor returns the request with the most definite outcome of each actor, up to the limit.
 func bestPerActor(requests []event.Event, limit int) []event.Event {
 	slices.SortStableFunc(requests, func(a, b event.Event) int {

@@ -39,6 +39,10 @@ func SenderDigest(auditID string, effective event.User, addresses []string) stri
 	return digest(append([]string{auditID, address, credential}, groups[:min(len(groups), senderGroups)]...)...)
 }
 
+func senderDigestOf(request *event.Event) string {
+	return SenderDigest(request.AuditID, *cmp.Or(request.ImpersonatedUser, &request.User), request.SourceIPs)
+}
+
 // senderGroups is how many groups count. Ingest keeps only the first 8 KiB of a user's groups.
 const senderGroups = 32
 
@@ -82,11 +86,10 @@ func Confirm(commit, request *event.Event) Confirmation {
 	operation, _ := request.Operation()
 	caller := values.Get(CallerParameter)
 	isCaller := caller == CallerDigest(request.AuditID, operation, request.EffectiveUser())
-	sender := SenderDigest(request.AuditID, *cmp.Or(request.ImpersonatedUser, &request.User), request.SourceIPs)
 	switch {
 	case caller == "":
 		return NoDigest
-	case isCaller && values.Get(SenderParameter) == sender:
+	case isCaller && values.Get(SenderParameter) == senderDigestOf(request):
 		return Confirmed
 	case isCaller:
 		return OtherSender

@@ -283,7 +283,8 @@ func (m *minter) next(d draft, base *corev1.Secret) (*corev1.Secret, ledger.Entr
 	book = book.Append(ledger.Entry{
 		ID: d.id, Operation: d.operation, At: m.Now(), AuditID: d.auditID,
 		Caller: book.CallerDigest(d.auditID, d.caller), Stored: book.StoredDigest(d.auditID, d.stored), Format: d.format, Logged: d.logged,
-		After: ledger.Version{UID: string(next.UID), ResourceVersion: next.ResourceVersion},
+		Sender: d.sender,
+		After:  ledger.Version{UID: string(next.UID), ResourceVersion: next.ResourceVersion},
 	})
 	metav1.SetMetaDataAnnotation(&next.ObjectMeta, ledger.Annotation, book.Encode())
 	metav1.SetMetaDataAnnotation(&next.ObjectMeta, ledger.OriginAnnotation, d.operation.Origin())

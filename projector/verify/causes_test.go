@@ -22,6 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
@@ -81,6 +82,7 @@ func (w *world) mintAt(at time.Time) []event.Event {
 	w.book = w.book.Append(ledger.Entry{
 		ID: fmt.Sprintf("%032d", len(w.book.Entries)), Operation: ledger.Mint, At: request.RequestReceivedTimestamp, AuditID: request.AuditID,
 		Caller: w.book.CallerDigest(request.AuditID, "jane"), Stored: w.book.StoredDigest(request.AuditID, nil),
+		Sender: match.SenderDigest(request.AuditID, request.User, request.SourceIPs),
 	})
 	return []event.Event{auditlog.Received(request), auditlog.Commit(request, time.Millisecond), request}
 }

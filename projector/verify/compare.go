@@ -148,7 +148,7 @@ func (c *comparison) ledgerRefutes(shown history.Entry) bool {
 func (c *comparison) rebuild(events []event.Event, since time.Time) *projector.Rewritten {
 	rebuild := projector.NewRebuild(c.options.OwnUsers)
 	rebuild.Add(&c.secret)
-	for _, e := range events {
+	for _, e := range c.withoutRefuted(events) {
 		rebuild.Take(e)
 	}
 	// Differences would silently skip an account that changed recently. explain reports that instead.
@@ -243,7 +243,17 @@ func (c *comparison) withoutContested(events []event.Event, lastWrite time.Time)
 	})
 	for _, entry := range c.ledger.Entries {
 		if c.caller(entry) == "" && len(match.Rivals(c.ledger, entry, projected)) > 0 {
-			events = slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool { return match.Relate(c.ledger, entry, e) != match.Unrelated })
+			events = match.WithoutRequests(c.ledger, entry, events)
+		}
+	}
+	return events
+}
+
+// withoutRefuted leaves out the requests of the entries that the projector was right to leave unnamed.
+func (c *comparison) withoutRefuted(events []event.Event) []event.Event {
+	for _, entry := range c.ledger.Entries {
+		if c.caller(entry) == "" && match.IsRefuted(c.ledger, entry, events) {
+			events = match.WithoutRequests(c.ledger, entry, events)
 		}
 	}
 	return events

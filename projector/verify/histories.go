@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -89,7 +90,9 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 	if !h.listed[hash] || !e.Eligible() || !event.Plausible(e.RequestReceivedTimestamp) || !event.Plausible(e.StageTimestamp) {
 		return
 	}
-	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // no history depends on these
+	original := e
+	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // a history depends only on their digest
+	match.KeepSender(&e, &original)
 	kind := eventRecord
 	if unsigned {
 		kind = unsignedRecord

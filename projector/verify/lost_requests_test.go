@@ -25,7 +25,7 @@ func abortedRival(request event.Event, user, as string) []event.Event {
 	rival := auditlog.At(request, request.RequestReceivedTimestamp.Add(-time.Millisecond))
 	status := *rival.ResponseStatus
 	status.Code = http.StatusServiceUnavailable
-	rival.ResponseStatus, rival.User = &status, event.User{Username: user}
+	rival.ResponseStatus, rival.User.Username, rival.SourceIPs = &status, user, []string{"address of " + user}
 	reception := auditlog.Received(rival)
 	if as != "" {
 		rival.ImpersonatedUser = &event.User{Username: as}
@@ -60,14 +60,18 @@ func TestPartlyLostRequests(t *testing.T) {
 			for i := range 1 + random.IntN(4) {
 				mint := w.mintAt(hoursLater(i))
 				request := mint[2]
-				events = append(events, mint[:2+min(1, random.IntN(6))]...) // kube-apiserver may drop the final event
+				events = append(events, slices.DeleteFunc(mint, func(event.Event) bool { return random.IntN(4) == 0 })...) // kube-apiserver may drop any
 				for range random.IntN(3) {
 					sender := senders[random.IntN(len(senders))]
 					events = append(events, abortedRival(request, sender[0], sender[1])...)
 				}
 				events = append(events, auditlog.Write(request, time.Second, projectorUser, "patch"))
 			}
-			w.project(events)
+			projected := events
+			if seed%2 == 1 { // releases before 0.5.0 do not compare the sender
+				projected = (&comparison{ledger: w.book}).withoutRefuted(events)
+			}
+			w.project(projected)
 			from := hoursLater(random.IntN(len(w.book.Entries))).Add(-time.Second)
 			until := from.Add(time.Duration(random.IntN(2))*time.Hour + time.Minute)
 			require.NotContains(t, w.compareAfterLoss(from, until, events), Tampered, "seed %d without a loss", seed)

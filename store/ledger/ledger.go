@@ -91,6 +91,7 @@ type Entry struct {
 	At        time.Time `json:"at"`                // the mint server's clock before its write, UTC, microseconds
 	AuditID   string    `json:"auditID,omitempty"` // absent on Create and Migrate
 	Caller    string    `json:"caller,omitempty"`  // Ledger.CallerDigest of who asked; absent on Create and Migrate
+	Sender    string    `json:"sender,omitempty"`  // a digest of the caller's groups, credential ID and address; absent before 0.5.0
 	Logged    bool      `json:"logged,omitempty"`  // the audit log had the request, by that caller, before the write
 	Stored    string    `json:"stored,omitempty"`  // Ledger.StoredDigest of the password; on the newest entry only
 	Format    string    `json:"format,omitempty"`  // how that password is stored; on the newest entry only

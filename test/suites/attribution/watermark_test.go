@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
@@ -114,6 +115,12 @@ func TestWatermark(t *testing.T) {
 		assert.Contains(t, commit.RequestURI, match.CallerParameter+"="+match.CallerDigest(direct.AuditID, ledger.Mint, sandbox.Jane))
 		assert.Equal(t, match.Confirmed, match.Confirm(&commit, &request))
 		assert.Equal(t, match.Confirmed, match.Confirm(&commitAsJane, &asJane))
+		secret, err := c.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(acme).Get(t.Context(), a.credential+".account", metav1.GetOptions{})
+		require.NoError(t, err)
+		book, err := ledger.Parse(secret.Annotations[ledger.Annotation])
+		require.NoError(t, err)
+		assert.Equal(t, match.SenderDigest(asJane.AuditID, *asJane.ImpersonatedUser, asJane.SourceIPs), book.Entries[0].Sender)
+		assert.Equal(t, match.SenderDigest(request.AuditID, request.User, request.SourceIPs), book.Entries[1].Sender)
 		request.AuditID = impersonated.AuditID
 		assert.Equal(t, match.OtherSender, match.Confirm(&commitAsJane, &request), "jane's own request with that audit ID")
 	})
