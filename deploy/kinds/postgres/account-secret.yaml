@@ -3,7 +3,7 @@ kind: Secret
 metadata:
   annotations:
     credentials.cozystack.io/history: '{"entries":[{"id":"<128 bits>","revision":2,"by":"jane","response":"Success"}]}'
-    credentials.cozystack.io/ledger: '{"account":"<128 bits>","entries":[{"id":"<128 bits>","revision":2,"operation":"Mint","at":"<time>","auditID":"<UUID>","caller":"<digest>","stored":"<digest>","format":"scram-sha-256","after":{"uid":"<UUID>","resourceVersion":"<version>"}},{"id":"<128 bits>","revision":1,"operation":"Create","at":"<time>"}]}'
+    credentials.cozystack.io/ledger: '{"account":"<128 bits>","entries":[{"id":"<128 bits>","revision":2,"operation":"Mint","at":"<time>","auditID":"<UUID>","caller":"<digest>","sender":"<128 bits>","stored":"<digest>","format":"scram-sha-256","after":{"uid":"<UUID>","resourceVersion":"<version>"}},{"id":"<128 bits>","revision":1,"operation":"Create","at":"<time>"}]}'
     credentials.cozystack.io/origin: Minted
   labels:
     apps.cozystack.io/application.group: apps.cozystack.io
