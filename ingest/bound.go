@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -101,7 +102,7 @@ func boundUser(u *event.User) {
 		}
 	}
 	if room < 0 { // which of them are kept must not depend on the order of a map
-		u.Extra = map[string][]string{"mintlog": {fmt.Sprintf("%d keys were too large to keep", len(u.Extra))}}
+		u.Extra = map[string][]string{match.OversizedExtrasKey: {fmt.Sprintf("%d keys were too large to keep", len(u.Extra))}}
 	}
 }
 
@@ -116,7 +117,7 @@ func cutList(list []string, limit int) []string {
 	if size <= limit {
 		return list
 	}
-	return append(list[:first:first], fmt.Sprintf("(%d more)", len(list)-first))
+	return append(list[:first:first], fmt.Sprintf("(%d"+match.CutListSuffix, len(list)-first))
 }
 
 // cut shortens s to the limit. What is cut off is replaced by the length and digest of the whole.

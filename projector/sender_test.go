@@ -2,9 +2,11 @@ package projector
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/utils/clock"
 
+	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
@@ -24,7 +27,7 @@ func sentFrom(user, as string) func(*event.Event) {
 		e.User.Username, e.SourceIPs = user, []string{"address of " + user}
 		e.User.Extra = map[string][]string{"authentication.kubernetes.io/credential-id": {"certificate of " + user}}
 		if as != "" {
-			e.ImpersonatedUser = &event.User{Username: as}
+			e.ImpersonatedUser = &event.User{Username: as, Groups: []string{"system:authenticated"}}
 		}
 	}
 }
@@ -112,7 +115,7 @@ func TestSenderInTheLedger(t *testing.T) {
 		"does not refute a success":                             {byRoot, events{with(timedOut, answered(201))}, true},
 		"does not refute a conflict":                            {byRoot, events{timedOut, request(1, "", sentFrom("ivan", "jane"), answered(504))}, true},
 		"does not refute a request without groups":              {byJane, events{with(timedOut, func(e *event.Event) { e.User.Groups = nil })}, true},
-		"does not refute a request without extras":              {byJane, events{withoutExtra, retry}, true},
+		"does not refute a request without extras":              {byJane, events{withoutExtra, retry, rival}, true},
 		"does not refute a request without an address":          {byJane, events{withoutAddress, retry, rival}, true},
 		"refutes nothing if an earlier release wrote the entry": {account("jane"), events{timedOut, rival}, true},
 	} {
@@ -123,12 +126,47 @@ func TestSenderInTheLedger(t *testing.T) {
 			}
 		})
 	}
-	t.Run("refutes a request without extras beside a rival", func(t *testing.T) {
-		assert.Empty(t, finalHistory(t, byRoot, rival, withoutExtra).Entries)
-	})
 	t.Run("keeps the real request's entry after the evidence was lost", func(t *testing.T) {
 		a := byRoot
 		a.Before = finalHistory(t, a, ofRoot)
 		assert.Equal(t, a.Before, finalHistory(t, a, reception, timedOut))
 	})
+}
+
+// The mint server and the audit event can disagree about one request, and its client must not escape attribution by that.
+func TestAlteredSender(t *testing.T) {
+	const credentialID = "authentication.kubernetes.io/credential-id"
+	type change = func(*event.Event)
+	asJane := func(group string) change {
+		return func(e *event.Event) {
+			sentFrom("root", "jane")(e)
+			e.ImpersonatedUser.Groups = []string{"admins", group, "system:authenticated"}
+		}
+	}
+	for name, c := range map[string]struct{ sent, logged change }{
+		"with oversized extras":          {sent: func(e *event.Event) { e.User.Extra["claims"] = []string{strings.Repeat("x", 9000)} }},
+		"with an oversized group":        {sent: asJane(strings.Repeat("g", 8200))},
+		"with a group that is not UTF-8": {sent: asJane("\xff")},
+		"with dots replaced by a shipper": {logged: func(e *event.Event) {
+			e.User.Extra = map[string][]string{strings.ReplaceAll(credentialID, ".", "_"): e.User.Extra[credentialID]}
+		}},
+		"with an impersonated key that the front proxy lowercases": {
+			sent: func(e *event.Event) {
+				asJane("ops")(e)
+				e.ImpersonatedUser.Extra = map[string][]string{credentialID: {"x"}}
+			},
+			logged: func(e *event.Event) {
+				e.ImpersonatedUser.Extra = map[string][]string{strings.ToUpper(credentialID): {"x"}}
+			},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sent := request(1, "", sentFrom("jane", ""), answered(504), c.sent)
+			a := mintedBy(sent)
+			var logged event.Event
+			require.NoError(t, json.Unmarshal(marshal(auditlog.With(sent, c.logged)), &logged))
+			ingest.Bound(&logged)
+			assert.Len(t, finalHistory(t, a, auditlog.Received(request(1, "olga")), logged).Entries, 1)
+		})
+	}
 }

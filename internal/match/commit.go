@@ -33,7 +33,7 @@ func SenderDigest(auditID string, effective event.User, addresses []string) stri
 	if len(addresses) > 0 {
 		address = addresses[len(addresses)-1]
 	}
-	credential := strings.Join(effective.Extra["authentication.kubernetes.io/credential-id"], ",")
+	credential := strings.Join(effective.Extra[credentialIDKey], ",")
 	isDroppedByHTTP := func(group string) bool { return strings.Trim(group, " \t") == "" }
 	groups := slices.DeleteFunc(slices.Clone(effective.Groups), isDroppedByHTTP)
 	return digest(append([]string{auditID, address, credential}, groups[:min(len(groups), senderGroups)]...)...)
@@ -42,6 +42,8 @@ func SenderDigest(auditID string, effective event.User, addresses []string) stri
 func senderDigestOf(request *event.Event) string {
 	return SenderDigest(request.AuditID, *cmp.Or(request.ImpersonatedUser, &request.User), request.SourceIPs)
 }
+
+const credentialIDKey = "authentication.kubernetes.io/credential-id"
 
 // senderGroups is how many groups count. Ingest keeps only the first 8 KiB of a user's groups.
 const senderGroups = 32
@@ -81,8 +83,7 @@ const (
 
 // Confirm compares a request with the digest in a commit. The caller must have checked that mintlog sent the commit.
 func Confirm(commit, request *event.Event) Confirmation {
-	_, query, _ := strings.Cut(commit.RequestURI, "?")
-	values, _ := url.ParseQuery(query) // it keeps the parts that parse
+	values := parametersOf(commit)
 	operation, _ := request.Operation()
 	caller := values.Get(CallerParameter)
 	isCaller := caller == CallerDigest(request.AuditID, operation, request.EffectiveUser())
@@ -97,4 +98,13 @@ func Confirm(commit, request *event.Event) Confirmation {
 		return Undecided
 	}
 	return SomebodyElses
+}
+
+// CommittedSender returns the SenderDigest in the URI of a write, or "". It means something only if mintlog sent the write.
+func CommittedSender(write *event.Event) string { return parametersOf(write).Get(SenderParameter) }
+
+func parametersOf(e *event.Event) url.Values {
+	_, query, _ := strings.Cut(e.RequestURI, "?")
+	values, _ := url.ParseQuery(query) // it keeps the parts that parse
+	return values
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -13,23 +15,15 @@ import (
 // ledger has. The real request is then missing: it had the same effective user, and may have another impersonator.
 func IsRefuted(book ledger.Ledger, entry ledger.Entry, events []event.Event) bool {
 	request, found := LikeliestSender(book, entry, events)
-	if !found {
+	if !found || mayBeSender(entry, &request) {
 		return false
 	}
-	if _, candidates, _ := Candidates(book, entry, events); len(candidates) > 1 { // a Conflict finding names no sender
-		return false
-	}
-	switch compareSender(entry, &request) {
-	case otherSender:
-		return true
-	case otherSenderOrDroppedField:
-		return len(Rivals(book, entry, events)) > 0
-	}
-	return false
+	_, candidates, _ := Candidates(book, entry, events)
+	return len(candidates) == 1 // several are a Conflict finding, which names no sender
 }
 
-// LikeliestSender returns the caller's request that agrees best with the entry's sender. It finds none if a request
-// succeeded, or if the entry has no sender.
+// LikeliestSender returns one of the caller's requests, if possible one that may have the entry's sender.
+// It finds none if a request succeeded, or if the entry has no sender.
 func LikeliestSender(book ledger.Ledger, entry ledger.Entry, events []event.Event) (request event.Event, found bool) {
 	if entry.Sender == "" {
 		return request, false
@@ -44,61 +38,72 @@ func LikeliestSender(book ledger.Ledger, entry ledger.Entry, events []event.Even
 	if hasSuccess || len(requests) == 0 {
 		return request, false
 	}
-	return slices.MaxFunc(requests, func(a, b event.Event) int {
-		return cmp.Or(cmp.Compare(compareSender(entry, &a), compareSender(entry, &b)), cmp.Compare(a.Outcome(), b.Outcome()))
-	}), true
+	requests = preferring(requests, func(e event.Event) bool { return mayBeSender(entry, &e) })
+	return slices.MaxFunc(requests, func(a, b event.Event) int { return cmp.Compare(a.Outcome(), b.Outcome()) }), true
 }
 
-// An agreement says whether a request has the sender of a ledger entry. A greater one is closer.
-type agreement int
-
-const (
-	otherSender agreement = iota
-	otherSenderOrDroppedField
-	unknownSender
-	sameSender
-)
-
-func compareSender(entry ledger.Entry, request *event.Event) agreement {
-	switch digest, isComplete := senderOf(request); {
-	case digest == entry.Sender:
-		return sameSender
-	case digest == "":
-		return unknownSender
-	case isComplete:
-		return otherSender
+// preferring returns the events that are preferred, or all if none is.
+func preferring(events []event.Event, isPreferred func(event.Event) bool) []event.Event {
+	if !slices.ContainsFunc(events, isPreferred) {
+		return events
 	}
-	return otherSenderOrDroppedField
+	return slices.DeleteFunc(events, func(e event.Event) bool { return !isPreferred(e) })
 }
 
-// These annotations hold the sender of a reduced request. Its URI cannot, because the client chooses that.
-const (
-	senderAnnotation   = "mintlog/sender"
-	completeAnnotation = "mintlog/sender-complete"
-)
+func mayBeSender(entry ledger.Entry, request *event.Event) bool {
+	digest := senderOf(request)
+	return digest == "" || digest == entry.Sender
+}
 
-// senderOf returns a request's SenderDigest, or "" if it is unknown. isComplete says that no shipper has dropped its fields.
-func senderOf(request *event.Event) (digest string, isComplete bool) {
-	if len(request.SourceIPs) == 0 {
-		return request.Annotations[senderAnnotation], request.Annotations[completeAnnotation] != ""
+// senderAnnotation holds the digest of a reduced request. Its URI cannot, because the client chooses that.
+const senderAnnotation = "mintlog/sender"
+
+// senderOf returns a request's SenderDigest, or "" if the event may differ from what the mint server saw.
+func senderOf(request *event.Event) string {
+	switch {
+	case len(request.SourceIPs) == 0:
+		return request.Annotations[senderAnnotation]
+	case !hasOriginalExtras(request) || !hasOriginalGroups(cmp.Or(request.ImpersonatedUser, &request.User)):
+		return ""
 	}
-	return senderDigestOf(request), len(request.User.Groups) > 0 && len(request.User.Extra) > 0
+	return senderDigestOf(request)
 }
 
-// KeepSender stores in a reduced copy of an event what IsRefuted needs of the fields that the copy lacks.
+// hasOriginalExtras is false if a shipper may have dropped or renamed the credential ID, if ingest has replaced the extras,
+// or if an impersonator chose some, whose keys the front proxy can alter.
+func hasOriginalExtras(request *event.Event) bool {
+	for key := range request.User.Extra {
+		isRenamed := key != credentialIDKey && strings.Contains(strings.ToLower(key), "credential")
+		if isRenamed || key == OversizedExtrasKey {
+			return false
+		}
+	}
+	choseExtras := request.ImpersonatedUser != nil && len(request.ImpersonatedUser.Extra) > 0
+	return len(request.User.Extra) > 0 && !choseExtras
+}
+
+// OversizedExtrasKey is the only key of the extras that ingest has replaced.
+const OversizedExtrasKey = "mintlog"
+
+// CutListSuffix ends the item that ingest appends to a list that it has cut.
+const CutListSuffix = " more)"
+
+// hasOriginalGroups is false if the groups were dropped or cut, or were not UTF-8, which JSON cannot hold.
+func hasOriginalGroups(user *event.User) bool {
+	return len(user.Groups) > 0 && !slices.ContainsFunc(user.Groups, func(group string) bool {
+		return strings.HasSuffix(group, CutListSuffix) || strings.ContainsRune(group, utf8.RuneError)
+	})
+}
+
+// KeepSender stores in a reduced copy of a request what IsRefuted needs of the fields that the copy lacks.
 func KeepSender(reduced, original *event.Event) {
 	if original.IsWrite() || original.Outcome() == event.Succeeded {
 		return
 	}
-	digest, isComplete := senderOf(original)
-	if digest == "" {
-		return
+	if digest := senderOf(original); digest != "" {
+		annotations := map[string]string{}
+		maps.Copy(annotations, reduced.Annotations) // the original may share them
+		annotations[senderAnnotation] = digest
+		reduced.Annotations = annotations
 	}
-	annotations := map[string]string{}
-	maps.Copy(annotations, reduced.Annotations) // the original may share them
-	annotations[senderAnnotation] = digest
-	if isComplete {
-		annotations[completeAnnotation] = "true"
-	}
-	reduced.Annotations = annotations
 }

@@ -249,16 +249,6 @@ func (c *comparison) withoutContested(events []event.Event, lastWrite time.Time)
 	return events
 }
 
-// withoutRefuted leaves out the requests of the entries that the projector was right to leave unnamed.
-func (c *comparison) withoutRefuted(events []event.Event) []event.Event {
-	for _, entry := range c.ledger.Entries {
-		if c.caller(entry) == "" && match.IsRefuted(c.ledger, entry, events) {
-			events = match.WithoutRequests(c.ledger, entry, events)
-		}
-	}
-	return events
-}
-
 // withoutRivals leaves out the requests that fit a named entry, and were sent by another user than the history says.
 func (c *comparison) withoutRivals(events []event.Event) []event.Event {
 	return slices.DeleteFunc(slices.Clone(events), func(e event.Event) bool {

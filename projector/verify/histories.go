@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/maphash"
+	"net/url"
 	"runtime"
 	"strings"
 
@@ -93,6 +94,9 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 	original := e
 	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // a history depends only on their digest
 	match.KeepSender(&e, &original)
+	if sender := match.CommittedSender(&original); sender != "" && e.IsWrite() {
+		e.RequestURI = "?" + match.SenderParameter + "=" + url.QueryEscape(sender)
+	}
 	kind := eventRecord
 	if unsigned {
 		kind = unsignedRecord

@@ -28,7 +28,7 @@ func abortedRival(request event.Event, user, as string) []event.Event {
 	rival.ResponseStatus, rival.User.Username, rival.SourceIPs = &status, user, []string{"address of " + user}
 	reception := auditlog.Received(rival)
 	if as != "" {
-		rival.ImpersonatedUser = &event.User{Username: as}
+		rival.ImpersonatedUser = &event.User{Username: as, Groups: rival.User.Groups}
 	}
 	return []event.Event{reception, rival}
 }
@@ -69,7 +69,7 @@ func TestPartlyLostRequests(t *testing.T) {
 			}
 			projected := events
 			if seed%2 == 1 { // releases before 0.5.0 do not compare the sender
-				projected = (&comparison{ledger: w.book}).withoutRefuted(events)
+				projected = (&comparison{account: &account{}, ledger: w.book}).withoutRefuted(events)
 			}
 			w.project(projected)
 			from := hoursLater(random.IntN(len(w.book.Entries))).Add(-time.Second)
