@@ -21,7 +21,7 @@ func TestCommittedSender(t *testing.T) {
 		w.stored = append(w.stored, batch{row})
 	}
 	checkCauses(t, []causeCase{
-		{"in an unsigned row does not accuse the ledger", "Inconclusive Unsigned", func(w *world) {
+		{"in an unsigned row does not accuse the ledger", "Inconclusive Unsigned account:MissingChange", func(w *world) {
 			rival := abortedRival(w.mint(0)[2], "jane", "")
 			w.archive(rival, w.projectedMint(2), unrelated(4))
 			addUnsigned(w, auditlog.Commit(rival[1], time.Millisecond))

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -94,7 +95,8 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 	original := e
 	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // a history depends only on their digest
 	match.KeepSender(&e, &original)
-	if sender := match.CommittedSender(&original); sender != "" && e.IsWrite() {
+	isOriginalWrite := e.IsWrite() && original.Source != coverage.ReplaySource // the signature of a replayed row proves nothing
+	if sender := match.CommittedSender(&original); isOriginalWrite && sender != "" {
 		e.RequestURI = "?" + match.SenderParameter + "=" + url.QueryEscape(sender)
 	}
 	kind := eventRecord

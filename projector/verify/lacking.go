@@ -67,7 +67,7 @@ func (c *comparison) lacking(events []event.Event) []coverage.Entry {
 		known.By, known.ImpersonatedBy = shown.By, shown.ImpersonatedBy
 		entries = append(entries, coverage.Entry(known))
 	}
-	return coverage.Lacking(entries, c.withoutRefuted(events))
+	return coverage.Lacking(entries, c.withoutOtherSenders(events))
 }
 
 // withoutReceptions leaves out the RequestReceived events of an entry. It keeps them if another user's request would

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -36,8 +37,14 @@ func TestRefutedRequest(t *testing.T) {
 	checkCauses(t, []causeCase{
 		{"unnamed beside the commit", "Intact", func(w *world) { arrange(w, onlyCommit) }},
 		{"unnamed without a row of its own", "Inconclusive account:MissingChange", func(w *world) { arrange(w, nothing) }},
-		{"unnamed beside a user's write with another digest", "Intact", func(w *world) { arrange(w, otherWrite(byUser)) }},
-		{"unnamed beside another sender's attempt to commit", "Intact", func(w *world) { arrange(w, otherWrite(timedOut)) }},
+		{"unnamed beside a user's write with another digest", "Inconclusive account:MissingChange", func(w *world) { arrange(w, otherWrite(byUser)) }},
+		{"unnamed beside another sender's attempt to commit", "Inconclusive account:MissingChange", func(w *world) { arrange(w, otherWrite(timedOut)) }},
+		{"unnamed beside a replayed commit with another digest", "Inconclusive Unsigned account:MissingChange", func(w *world) {
+			arrange(w, otherWrite(func(e *event.Event) { e.Source = coverage.ReplaySource }))
+		}},
+		{"unnamed beside a commit that timed out", "Intact", func(w *world) {
+			arrange(w, func(commit, _ event.Event) []event.Event { return []event.Event{auditlog.With(commit, timedOut)} })
+		}},
 		{"unnamed beside the real request", "Tampered account:differs", func(w *world) { arrange(w, both) }},
 		{"unnamed with a forged sender", "Tampered account:differs", func(w *world) { arrange(w, both); w.book.Entries[1].Sender = "forged" }},
 		{"unnamed without a sender in the ledger", "Tampered account:differs", func(w *world) { arrange(w, nothing); w.book.Entries[1].Sender = "" }},
