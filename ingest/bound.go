@@ -102,7 +102,7 @@ func boundUser(u *event.User) {
 		}
 	}
 	if room < 0 { // which of them are kept must not depend on the order of a map
-		u.Extra = map[string][]string{match.OversizedExtrasKey: {fmt.Sprintf("%d keys were too large to keep", len(u.Extra))}}
+		u.Extra = map[string][]string{"mintlog": {fmt.Sprintf("%d keys were too large to keep", len(u.Extra))}}
 	}
 }
 

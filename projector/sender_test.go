@@ -144,9 +144,10 @@ func TestAlteredSender(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct{ sent, logged change }{
-		"with oversized extras":          {sent: func(e *event.Event) { e.User.Extra["claims"] = []string{strings.Repeat("x", 9000)} }},
-		"with an oversized group":        {sent: asJane(strings.Repeat("g", 8200))},
-		"with a group that is not UTF-8": {sent: asJane("\xff")},
+		"with oversized extras":               {sent: func(e *event.Event) { e.User.Extra["claims"] = []string{strings.Repeat("x", 9000)} }},
+		"with an oversized group":             {sent: asJane(strings.Repeat("g", 8200))},
+		"with a group that is not UTF-8":      {sent: asJane("\xff")},
+		"with only the credential ID dropped": {logged: func(e *event.Event) { e.User.Extra = map[string][]string{"pod-name": {"runner"}} }},
 		"with dots replaced by a shipper": {logged: func(e *event.Event) {
 			e.User.Extra = map[string][]string{strings.ReplaceAll(credentialID, ".", "_"): e.User.Extra[credentialID]}
 		}},

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -68,6 +69,12 @@ func WithAddresses(ctx context.Context, forwardedFor []string) context.Context {
 func Addresses(ctx context.Context) []string {
 	addresses, _ := ctx.Value(addressesKey{}).([]string)
 	return addresses
+}
+
+// EndsWithLoggedAddress reports whether kube-apiserver logs the last of the addresses. It omits one that has an IPv6 zone, and
+// the client can choose the one before.
+func EndsWithLoggedAddress(addresses []string) bool {
+	return len(addresses) > 0 && net.ParseIP(strings.TrimSpace(addresses[len(addresses)-1])) != nil
 }
 
 // A Confirmation is what a commit says about a request with its audit ID.

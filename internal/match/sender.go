@@ -69,21 +69,12 @@ func senderOf(request *event.Event) string {
 	return senderDigestOf(request)
 }
 
-// hasOriginalExtras is false if a shipper may have dropped or renamed the credential ID, if ingest has replaced the extras,
-// or if an impersonator chose some, whose keys the front proxy can alter.
+// hasOriginalExtras reports whether the user's credential ID shows that neither a shipper nor ingest has dropped or renamed
+// the extras. It is false if an impersonator chose some, because the front proxy can alter their keys.
 func hasOriginalExtras(request *event.Event) bool {
-	for key := range request.User.Extra {
-		isRenamed := key != credentialIDKey && strings.Contains(strings.ToLower(key), "credential")
-		if isRenamed || key == OversizedExtrasKey {
-			return false
-		}
-	}
 	choseExtras := request.ImpersonatedUser != nil && len(request.ImpersonatedUser.Extra) > 0
-	return len(request.User.Extra) > 0 && !choseExtras
+	return len(request.User.Extra[credentialIDKey]) > 0 && !choseExtras
 }
-
-// OversizedExtrasKey is the only key of the extras that ingest has replaced.
-const OversizedExtrasKey = "mintlog"
 
 // CutListSuffix ends the item that ingest appends to a list that it has cut.
 const CutListSuffix = " more)"

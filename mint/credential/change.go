@@ -75,7 +75,7 @@ type request struct {
 	namespace     string
 	credential    string
 	caller        string // the effective user that the front proxy named
-	sender        string // its match.SenderDigest
+	sender        string // its match.SenderDigest, or "" if the audit log cannot reproduce that
 	auditID       string
 	received      time.Time
 	preconditions v1alpha1.Preconditions

@@ -256,7 +256,9 @@ func newRequest(ctx context.Context, operation ledger.Operation, name string, bo
 		return r, apierrors.NewUnauthorized("the front proxy named no user")
 	}
 	r.caller = caller.GetName()
-	r.sender = match.SenderDigest(r.auditID, event.User{Groups: caller.GetGroups(), Extra: caller.GetExtra()}, match.Addresses(ctx))
+	if addresses := match.Addresses(ctx); match.EndsWithLoggedAddress(addresses) {
+		r.sender = match.SenderDigest(r.auditID, event.User{Groups: caller.GetGroups(), Extra: caller.GetExtra()}, addresses)
+	}
 	if r.auditID == "" {
 		return r, apierrors.NewBadRequest("the request has no Audit-ID: it did not come through kube-apiserver, or lost it on the way")
 	}

@@ -24,4 +24,15 @@ func TestSenderOfARequest(t *testing.T) {
 	r, err := newRequest(ctx, ledger.Mint, logged.ObjectRef.Name, &v1alpha1.CredentialMint{}, nil)
 	require.NoError(t, err)
 	require.Equal(t, match.SenderDigest(logged.AuditID, logged.User, logged.SourceIPs), r.sender)
+
+	t.Run("is unknown if kube-apiserver does not log the address", func(t *testing.T) {
+		r, err := newRequest(match.WithAddresses(ctx, []string{"192.0.2.1, fe80::1%eth0"}), ledger.Mint, logged.ObjectRef.Name, &v1alpha1.CredentialMint{}, nil)
+		require.NoError(t, err)
+		require.Empty(t, r.sender)
+	})
+	t.Run("is known behind a proxy", func(t *testing.T) {
+		r, err := newRequest(match.WithAddresses(ctx, []string{"192.0.2.1, 127.0.0.1"}), ledger.Mint, logged.ObjectRef.Name, &v1alpha1.CredentialMint{}, nil)
+		require.NoError(t, err)
+		require.Equal(t, match.SenderDigest(logged.AuditID, logged.User, logged.SourceIPs), r.sender)
+	})
 }
