@@ -28,6 +28,8 @@ type Row struct {
 	Entry *audit.Entry
 	// HistoryOnly is set if the source has no event for Entry. The Event is then made from Entry.
 	HistoryOnly bool
+
+	mayBeListed bool // an entry fits it, but may belong to another request
 }
 
 // CheckOptions say what the listing is compared with.
@@ -188,7 +190,8 @@ func (c *Checker) release(after time.Time) error {
 // find links an entry with its row, or adds a row for it.
 func (c *Checker) find(a *account, entry *audit.Entry) {
 	cause, explained := c.Coverage.Explain(entry.At, entry.At)
-	if r := a.resolve(entry, !explained); r != nil {
+	r, isUnproven := a.resolve(entry, c.Coverage.ShowsRequests(entry.At, c.Watermark))
+	if r != nil {
 		r.Entry = entry
 		return
 	}
@@ -196,7 +199,8 @@ func (c *Checker) find(a *account, entry *audit.Entry) {
 		return
 	}
 	c.insert(c.rowOf(a.Account, entry))
-	if coverage.InTransit(entry.At, c.Watermark) {
+	mayBeArchived := isUnproven && !explained
+	if mayBeArchived || coverage.InTransit(entry.At, c.Watermark) {
 		return
 	}
 	span := entry.Span(a.Namespace+"/"+a.Name, c.Now, c.Deadline)
@@ -256,7 +260,7 @@ func (c *Checker) conclude(r *Row) {
 	beyondHistory := onlyReceived && c.Lookup != nil && !a.reaches(at)
 	attributed := r.Entry != nil && r.Entry.By != ""
 	r.Corroborate(attribution.Corroboration{
-		Listed: r.Entry != nil, Attributed: attributed,
+		Listed: r.Entry != nil || r.mayBeListed, Attributed: attributed,
 		Uncovered: beyondHistory || !isCovered,
 	})
 	if attributed && onlyReceived && r.Event.User.Username == r.Entry.ImpersonatedBy {

@@ -90,6 +90,14 @@ func TestChecker(t *testing.T) {
 		"a failure well before the watermark": {
 			events: []event.Event{mint(100, 503)}, options: CheckOptions{Watermark: second(180)}, rows: "100 Failed jane",
 		},
+		"a reception whose rival may be in transit": {
+			events: []event.Event{auditlog.Received(mint(100, 403))}, entries: []audit.Entry{entry(2, 100, "jane"), seeded},
+			options: CheckOptions{Watermark: second(99)}, rows: "100 Unknown jane, 100 Done jane (history)",
+		},
+		"a reception whose rival may be lost": {
+			events: []event.Event{auditlog.Received(mint(152, 403))}, entries: []audit.Entry{entry(2, 153, "jane"), seeded},
+			missing: lost, rows: "153 Done jane (history), 152 Unknown jane", spans: "RemovedRows 50 150",
+		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just after the range": {

@@ -1,7 +1,6 @@
 package who
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
@@ -14,26 +13,32 @@ import (
 // resolve returns the row of an entry, or nil, and removes both from later comparisons.
 //
 // A history has no audit IDs, so any request of the entry's user at about that time fits it. The rows that the log shows
-// as stored are therefore paired first. Another row takes an entry's name only if no other request can be the entry's.
-func (a *account) resolve(entry *audit.Entry, isCovered bool) *Row {
+// as stored are therefore paired first. Another row takes an entry's name only if every such pairing needs it.
+// isUnproven says that there is one such row, but the source may lack a rival.
+func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isUnproven bool) {
 	paired := map[*audit.Entry]*Row{}
 	a.pair(paired, (*Row).isStored)
 	a.pair(paired, func(r *Row) bool { return !r.isStored() })
 	r := paired[entry]
+	takesName := r != nil && entry.By != "" && !r.isStored()
+	hasRival := takesName && a.pairsWithout(r) >= len(paired)
 	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
-	if r == nil {
-		return nil
-	}
-	isRival := func(other *Row) bool {
-		return !slices.Contains(slices.Collect(maps.Values(paired)), other) && match.Entry(entry.Entry).Admits(&other.Event)
-	}
-	takesName := entry.By != "" && !r.isStored()
-	isOnlyCandidate := isCovered && !slices.ContainsFunc(a.rows, isRival)
+	isOnlyCandidate := showsRequests && !hasRival
 	if takesName && !isOnlyCandidate {
-		return nil
+		for _, other := range a.rows {
+			other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
+		}
+		return nil, !hasRival
 	}
 	a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
-	return r
+	return r, false
+}
+
+// pairsWithout returns how many entries can have a row if one row is left out.
+func (a *account) pairsWithout(omitted *Row) int {
+	paired := map[*audit.Entry]*Row{}
+	a.pair(paired, func(r *Row) bool { return r != omitted })
+	return len(paired)
 }
 
 // pair adds rows of one kind to the entries that have none yet.

@@ -24,35 +24,26 @@ type retriedMint struct {
 	history   []audit.Entry
 	committed []string // audit IDs
 	missing   []coverage.Span
+	watermark time.Time
 }
 
 func drawRetriedMint(r *rand.Rand) (m retriedMint) {
 	m.history = []audit.Entry{{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}}
-	rowsWereRemoved := r.IntN(4) == 0
-	if rowsWereRemoved {
-		m.missing = []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}}
+	switch r.IntN(4) {
+	case 0:
+		m.missing = []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(100 + r.IntN(10))}}
+	case 1:
+		m.watermark = second(95 + r.IntN([]int{15, 90}[r.IntN(2)]))
 	}
+	logsReceptions := r.IntN(2) == 0
 	for at := 100; at < 102+r.IntN(4); at++ {
 		isCommitted := r.IntN(3) == 0
-		request, delay := mint(at, 503), r.IntN(4)
-		if isCommitted && r.IntN(3) == 0 {
-			request = mint(at, 201)
+		delay := []int{r.IntN(4), r.IntN(4), r.IntN(55)}[r.IntN(3)]
+		request, logged := drawRequest(r, at, delay, isCommitted)
+		if logsReceptions {
+			logged = append(logged, auditlog.Received(request))
 		}
-		write := auditlog.Commit(request, time.Duration(delay)*time.Second)
-		logged := []event.Event{request}
-		switch r.IntN(4) {
-		case 0: // the commit timed out, whether or not etcd stored it
-			write.ResponseStatus.Code = 504
-			logged = append(logged, write)
-		case 1: // kube-apiserver dropped its event
-		default:
-			if isCommitted {
-				logged = append(logged, write)
-			}
-		}
-		if !rowsWereRemoved || r.IntN(2) == 0 {
-			m.events = append(m.events, logged...)
-		}
+		m.events = append(m.events, slices.DeleteFunc(logged, func(e event.Event) bool { return m.mayLack(&e) && r.IntN(2) == 0 })...)
 		if isCommitted {
 			e := entry(int64(len(m.history)+1), at+delay, "jane")
 			e.Succeeded = request.Outcome() == event.Succeeded
@@ -62,6 +53,41 @@ func drawRetriedMint(r *rand.Rand) (m retriedMint) {
 	return m
 }
 
+// drawRequest returns a mint that reached the mint server after a delay, and the final events that were logged for it.
+func drawRequest(r *rand.Rand, at, delay int, isCommitted bool) (request event.Event, logged []event.Event) {
+	request = mint(at, 503)
+	request.StageTimestamp = second(at + delay)
+	switch outcome := r.IntN(3); {
+	case outcome == 0 && isCommitted:
+		request.ResponseStatus.Code = 201
+	case outcome == 0:
+		request = auditlog.Refused(request)
+		return request, []event.Event{request}
+	case outcome == 1:
+		request.ResponseStatus.Code, request.StageTimestamp = 504, second(at).Add(ledger.RequestLimit)
+	}
+	write := auditlog.At(auditlog.Commit(request, 0), second(at+delay))
+	logged = []event.Event{request}
+	switch r.IntN(4) {
+	case 0: // the commit timed out, whether or not etcd stored it
+		write.ResponseStatus.Code = 504
+		logged = append(logged, write)
+	case 1: // kube-apiserver dropped its event
+	default:
+		if isCommitted {
+			logged = append(logged, write)
+		}
+	}
+	return request, logged
+}
+
+// mayLack reports whether the archive can have lost an event, or not have received it yet.
+func (m retriedMint) mayLack(e *event.Event) bool {
+	_, isRemoved := (&coverage.Coverage{Missing: m.missing}).Explain(e.RequestReceivedTimestamp, e.RequestReceivedTimestamp)
+	isInTransit := !m.watermark.IsZero() && e.StageTimestamp.After(m.watermark)
+	return isRemoved || isInTransit
+}
+
 func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 	h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: m.history}
 	account := &attribution.Account{Created: start}
@@ -69,7 +95,8 @@ func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 		account.Operations = append(account.Operations, attribution.Operation{Operation: e.Operation, At: e.At, By: e.By, ResponseUnknown: !e.Succeeded})
 	}
 	checker := NewChecker(CheckOptions{
-		Now: second(3600), Coverage: &coverage.Coverage{Missing: m.missing}, Listed: []*audit.Account{h}, Lookup: func(string, string) *audit.Account { return h },
+		Now: second(3600), Coverage: &coverage.Coverage{Missing: m.missing}, Watermark: m.watermark,
+		Listed: []*audit.Account{h}, Lookup: func(string, string) *audit.Account { return h },
 	}, func(r *Row) error { rows = append(rows, r); return nil })
 	join := attribution.JoinOptions{Now: second(3600), Account: func(*event.Event) *attribution.Account { return account }}
 	require.NoError(t, archive.ChangesOf(m.events, archive.Query{}, archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}, checker.Add))
@@ -79,9 +106,9 @@ func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 
 // Each operation is Done exactly once, and a request that was not committed is neither Done nor, if it was, Failed.
 func TestPairingOfRetriedMints(t *testing.T) {
-	for seed := range uint64(3000) {
+	for seed := range uint64(10000) {
 		m := drawRetriedMint(rand.New(rand.NewPCG(seed, 0)))
-		done, listing := 0, fmt.Sprint("seed ", seed, ", committed ", m.committed)
+		done, listing := 0, fmt.Sprint("seed ", seed, ", committed ", m.committed, ", missing ", m.missing, ", watermark ", seconds(m.watermark))
 		rows := m.rows(t)
 		for _, r := range rows {
 			listing += "\n" + describe(r) + " " + r.Event.AuditID
@@ -90,8 +117,10 @@ func TestPairingOfRetriedMints(t *testing.T) {
 			isCommitted := r.HistoryOnly || slices.Contains(m.committed, r.Event.AuditID)
 			switch r.Effect {
 			case attribution.EffectDone:
-				done++
 				require.True(t, isCommitted, listing)
+				if r.Class.IsRequest() { // a commit whose request is missing has a row of its own, without a name
+					done++
+				}
 			case attribution.EffectFailed:
 				require.False(t, isCommitted, listing)
 			}
