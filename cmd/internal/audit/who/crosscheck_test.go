@@ -30,6 +30,12 @@ func mint(at int, code int) event.Event {
 	return e
 }
 
+func receivedFrom(user string, at int) event.Event {
+	e := auditlog.Received(mint(at, 201))
+	e.User.Username = user
+	return e
+}
+
 func commit(at int) event.Event {
 	return auditlog.Write(mint(at, 201), 0, auditlog.MintServer, "update")
 }
@@ -97,6 +103,32 @@ func TestChecker(t *testing.T) {
 		"a reception whose rival may be lost": {
 			events: []event.Event{auditlog.Received(mint(152, 403))}, entries: []audit.Entry{entry(2, 153, "jane"), seeded},
 			missing: lost, rows: "153 Done jane (history), 152 Unknown jane", spans: "RemovedRows 50 150",
+		},
+		"a slow rival may be in transit": {
+			events: []event.Event{receivedFrom("jane", 100)}, entries: []audit.Entry{entry(2, 101, "jane"), seeded},
+			options: CheckOptions{Watermark: second(165)}, rows: "101 Done jane (history), 100 Unknown jane",
+		},
+		"a slow rival may be lost": {
+			events: []event.Event{receivedFrom("jane", 223)}, entries: []audit.Entry{entry(2, 224, "jane"), seeded},
+			missing: lost, rows: "224 Done jane (history), 223 Unknown jane", spans: "RemovedRows 50 150",
+		},
+		"a rival with a fast clock may be lost": {
+			events: []event.Event{receivedFrom("jane", 45)}, entries: []audit.Entry{entry(2, 46, "jane"), seeded},
+			missing: lost, rows: "46 Done jane (history), 45 Unknown jane", spans: "RemovedRows 50 150",
+		},
+		"the rivals of two users may be lost": {
+			events:  []event.Event{receivedFrom("root", 151), receivedFrom("jane", 152)},
+			entries: []audit.Entry{entry(3, 154, "jane"), entry(2, 153, "root"), seeded},
+			missing: lost, rows: "154 Done jane (history), 153 Done root (history), 152 Unknown jane, 151 Unknown root", spans: "RemovedRows 50 150",
+		},
+		"another user's request is no rival": {
+			events: []event.Event{receivedFrom("root", 151), receivedFrom("jane", 152)}, entries: []audit.Entry{entry(2, 153, "jane"), seeded},
+			missing: lost, rows: "153 Done jane (history), 152 Unknown jane, 151 Failed root", spans: "RemovedRows 50 150",
+		},
+		"the rival of a full history's oldest entry may be lost": {
+			events: []event.Event{mint(100, 201), receivedFrom("jane", 999)}, entries: []audit.Entry{entry(31, 1001, "root"), entry(30, 1000, "jane")},
+			rows:  "1001 Done root (history), 1000 Done jane (history), 999 Unknown jane, 100 Done jane",
+			spans: "MissingChange 100 1005, MissingChange 986 1006",
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
