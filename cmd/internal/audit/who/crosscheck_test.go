@@ -130,6 +130,11 @@ func TestChecker(t *testing.T) {
 			rows:  "1001 Done root (history), 1000 Done jane (history), 999 Unknown jane, 100 Done jane",
 			spans: "MissingChange 100 1005, MissingChange 986 1006",
 		},
+		"one reception for two entries beside a loss": {
+			events: []event.Event{auditlog.Received(mint(202, 201))}, entries: []audit.Entry{entry(3, 203, "jane"), entry(2, 200, "jane"), seeded},
+			missing: []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}},
+			rows:    "203 Done jane (history), 202 Unknown jane, 200 Done jane (history)", spans: "RemovedRows 50 150, MissingChange 185 205",
+		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just after the range": {

@@ -28,9 +28,14 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 		for _, other := range a.rows {
 			other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
 		}
-		return nil, !hasRival
+	}
+	if hasRival {
+		return nil, false
 	}
 	a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
+	if takesName && !showsRequests {
+		return nil, true
+	}
 	return r, false
 }
 
