@@ -105,7 +105,8 @@ func TestWhoCoverage(t *testing.T) {
 
 	t.Run("only the reception is archived", func(t *testing.T) {
 		partial := c.copyArchive(t, "log_source:=mintlog_seal or stage:=RequestReceived")
-		out := c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+healthy.credential+partial, `\n\S+ +new password +jane `)
+		// The name has a row of its own if the copy's last probe is too early to rule out another request.
+		out := c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+healthy.credential+partial, `\n\S+ +new password( \(history only\))? +jane `)
 		assert.NotContains(t, out, "failed")
 	})
 
