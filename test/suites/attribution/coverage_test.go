@@ -106,7 +106,11 @@ func TestWhoCoverage(t *testing.T) {
 	t.Run("only the reception is archived", func(t *testing.T) {
 		partial := c.copyArchive(t, "log_source:=mintlog_seal or stage:=RequestReceived")
 		// The name has a row of its own if the copy's last probe is too early to rule out another request.
-		out := c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+healthy.credential+partial, `\n\S+ +new password( \(history only\))? +jane `)
+		const (
+			named, history, unknown = `\n\S+ +new password +jane `, `new password \(history only\) +jane `, `new password, perhaps +jane `
+			uncovered               = `(?s:Not covered: .*(` + history + `.*` + unknown + `|` + unknown + `.*` + history + `))`
+		)
+		out := c.awaitOutput(t, "mintlog who --attribution-deadline=1s "+healthy.credential+partial, named+"|"+uncovered)
 		assert.NotContains(t, out, "failed")
 	})
 
