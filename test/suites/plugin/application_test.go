@@ -76,6 +76,7 @@ spec:
 	}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	a.startPod()
+	nextSecond(t) // switch cannot order events within a second, and the Secret and the pod must predate the test
 	return a
 }
 

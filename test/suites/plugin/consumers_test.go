@@ -167,7 +167,6 @@ func TestSwitchThatIsNotDue(t *testing.T) {
 	const notDue = "--if-older=30d"
 	inNewApplication(t, "runs the checks", func(t *testing.T, a *application) {
 		a.run(nil, notDue, "--restart=deploy/typo").require(t, 3, "typo")
-		nextSecond(t) // a Job that may predate the Secret's password is refused
 		job := a.addPod(fromEnv, "batch/v1 Job export", nil)
 		a.run(nil, notDue).require(t, 0, "Warning: pod/"+job.Name)
 		pod := a.addPod(fromEnv, "apps/v1 StatefulSet reports", nil)
