@@ -18,8 +18,17 @@ type Entry match.Entry
 
 // Match returns, for each entry, the index of the event that records it, or -1. The events must concern the entries'
 // account. An event records at most one entry, so without audit IDs the caller must pass one event per request, and no
-// Secret writes except commits that have no request. Successful requests are preferred, then the nearest in time.
+// Secret writes except commits that have no request. Requests that an entry names are paired first. Successful requests are
+// preferred, then the nearest in time.
 func Match(entries []Entry, events []event.Event) []int {
+	matched, owner := slices.Repeat([]int{-1}, len(entries)), map[int]int{}
+	extendMatch(matched, owner, entries, events, match.Entry.Names)
+	extendMatch(matched, owner, entries, events, match.Entry.RestsOn)
+	return matched
+}
+
+// extendMatch finds events for the entries that have none. owner is the inverse of matched.
+func extendMatch(matched []int, owner map[int]int, entries []Entry, events []event.Event, fits func(match.Entry, *event.Event) bool) {
 	type candidate struct {
 		entry, event int
 		outcome      event.Outcome
@@ -28,7 +37,7 @@ func Match(entries []Entry, events []event.Event) []int {
 	var candidates []candidate
 	for i := range entries {
 		for j := range events {
-			if e := &events[j]; match.Entry(entries[i]).RestsOn(e) {
+			if e := &events[j]; fits(match.Entry(entries[i]), e) {
 				candidates = append(candidates, candidate{i, j, e.Outcome(), e.RequestReceivedTimestamp.Sub(entries[i].At).Abs()})
 			}
 		}
@@ -36,7 +45,6 @@ func Match(entries []Entry, events []event.Event) []int {
 	slices.SortStableFunc(candidates, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(b.outcome, a.outcome), cmp.Compare(a.distance, b.distance))
 	})
-	matched, owner := slices.Repeat([]int{-1}, len(entries)), map[int]int{}
 	for _, c := range candidates {
 		if _, taken := owner[c.event]; !taken && matched[c.entry] < 0 {
 			matched[c.entry], owner[c.event] = c.event, c.entry
@@ -62,7 +70,6 @@ func Match(entries []Entry, events []event.Event) []int {
 			reassign(i, map[int]bool{})
 		}
 	}
-	return matched
 }
 
 // Lacking returns the mints and revokes among the entries that none of the events records. See Match.

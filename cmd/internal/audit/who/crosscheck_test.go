@@ -36,6 +36,11 @@ func receivedFrom(user string, at int) event.Event {
 	return e
 }
 
+func asJane(impersonator string, e event.Event) event.Event {
+	e.User.Username, e.ImpersonatedUser = impersonator, &event.User{Username: "jane"}
+	return e
+}
+
 func commit(at int) event.Event {
 	return auditlog.Write(mint(at, 201), 0, auditlog.MintServer, "update")
 }
@@ -47,6 +52,8 @@ func entry(revision int64, at int, by string) audit.Entry {
 func TestChecker(t *testing.T) {
 	impersonated, skewed := entry(1, 100, "mira"), entry(1, 700, "")
 	impersonated.ImpersonatedBy, skewed.Skewed = "jane", true
+	throughRoot := entry(2, 100, "jane")
+	throughRoot.ImpersonatedBy = "root"
 	seeded := audit.Entry{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}
 	lost := []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}}
 	for name, c := range map[string]struct {
@@ -134,6 +141,14 @@ func TestChecker(t *testing.T) {
 			events: []event.Event{auditlog.Received(mint(202, 201))}, entries: []audit.Entry{entry(3, 203, "jane"), entry(2, 200, "jane"), seeded},
 			missing: []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}},
 			rows:    "203 Done jane (history), 202 Unknown jane, 200 Done jane (history)", spans: "RemovedRows 50 150, MissingChange 185 205",
+		},
+		"an unnamed change in transit beside a named one": {
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(3, 100, ""), entry(2, 100, "jane"), seeded},
+			options: CheckOptions{Watermark: second(99)}, rows: "100 Done jane, 100 Done (history)",
+		},
+		"a user's lost change beside their impersonator's": {
+			events: []event.Event{asJane("root", mint(100, 201))}, entries: []audit.Entry{entry(3, 100, "jane"), throughRoot, seeded},
+			missing: lost, rows: "100 Done root jane, 100 Done jane (history)", spans: "RemovedRows 50 150",
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
