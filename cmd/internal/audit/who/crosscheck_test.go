@@ -52,8 +52,8 @@ func entry(revision int64, at int, by string) audit.Entry {
 func TestChecker(t *testing.T) {
 	impersonated, skewed := entry(1, 100, "mira"), entry(1, 700, "")
 	impersonated.ImpersonatedBy, skewed.Skewed = "jane", true
-	throughRoot := entry(2, 100, "jane")
-	throughRoot.ImpersonatedBy = "root"
+	throughRoot, timedOut := entry(2, 100, "jane"), entry(2, 100, "jane")
+	throughRoot.ImpersonatedBy, timedOut.Succeeded = "root", false
 	seeded := audit.Entry{Entry: coverage.Entry{Operation: ledger.Create, Revision: 1, At: start}}
 	lost := []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}}
 	for name, c := range map[string]struct {
@@ -149,6 +149,10 @@ func TestChecker(t *testing.T) {
 		"a user's lost change beside their impersonator's": {
 			events: []event.Event{asJane("root", mint(100, 201))}, entries: []audit.Entry{entry(3, 100, "jane"), throughRoot, seeded},
 			missing: lost, rows: "100 Done root jane, 100 Done jane (history)", spans: "RemovedRows 50 150",
+		},
+		"a user's lost change beside their impersonator's failure": {
+			events: []event.Event{asJane("root", mint(102, 504))}, entries: []audit.Entry{timedOut, seeded},
+			rows: "102 Unknown root jane, 100 Done jane (history)", spans: "MissingChange 85 105",
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},

@@ -13,7 +13,8 @@ import (
 // resolve returns the row of an entry, or nil, and removes both from later comparisons.
 //
 // A history has no audit IDs, so any request of the entry's user at about that time fits it. The rows that the log shows
-// as stored are therefore paired first. Another row takes an entry's name only if every such pairing needs it.
+// as stored are therefore paired first. Another row takes an entry's name only if the entry names its sender, and
+// every such pairing needs it.
 // isUnproven says that there is one such row, but the source may lack a rival.
 func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isUnproven bool) {
 	paired := map[*audit.Entry]*Row{}
@@ -21,7 +22,7 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 	a.pair(paired, func(r *Row) bool { return !r.isStored() })
 	r := paired[entry]
 	takesName := r != nil && entry.By != "" && !r.isStored()
-	hasRival := takesName && a.pairsWithout(r) >= len(paired)
+	hasRival := takesName && (!match.Entry(entry.Entry).Names(&r.Event) || a.pairsWithout(r) >= len(paired))
 	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
 	isOnlyCandidate := showsRequests && !hasRival
 	if takesName && !isOnlyCandidate {
