@@ -154,6 +154,10 @@ func TestChecker(t *testing.T) {
 			events: []event.Event{asJane("root", mint(102, 504))}, entries: []audit.Entry{timedOut, seeded},
 			rows: "102 Unknown root jane, 100 Done jane (history)", spans: "MissingChange 85 105",
 		},
+		"an unnamed lost change beside a failure": {
+			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, ""), seeded},
+			rows: "102 Done (history), 100 Unknown jane", spans: "MissingChange 87 107",
+		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just after the range": {

@@ -21,7 +21,7 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 	a.pair(paired, (*Row).isStored)
 	a.pair(paired, func(r *Row) bool { return !r.isStored() })
 	r := paired[entry]
-	takesName := r != nil && entry.By != "" && !r.isStored()
+	takesName := r != nil && !r.isStored()
 	hasRival := takesName && (!match.Entry(entry.Entry).Names(&r.Event) || a.pairsWithout(r) >= len(paired))
 	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
 	isOnlyCandidate := showsRequests && !hasRival
