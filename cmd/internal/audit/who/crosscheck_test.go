@@ -158,6 +158,14 @@ func TestChecker(t *testing.T) {
 			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, ""), seeded},
 			rows: "102 Done (history), 100 Unknown jane", spans: "MissingChange 87 107",
 		},
+		"an unnamed lost change beside a failure, soon after a loss": {
+			events: []event.Event{mint(200, 503)}, entries: []audit.Entry{entry(2, 202, ""), seeded},
+			missing: lost, rows: "202 Done (history), 200 Unknown jane", spans: "RemovedRows 50 150, MissingChange 187 207",
+		},
+		"a user and their impersonator fit the oldest entry of a full history": {
+			events: []event.Event{mint(98, 504), asJane("root", mint(99, 504))}, entries: []audit.Entry{timedOut},
+			rows: "100 Done jane (history), 99 Unknown root jane, 98 Unknown jane", spans: "MissingChange 0 105",
+		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just after the range": {
