@@ -22,22 +22,20 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 	a.pair(paired, func(r *Row) bool { return !r.isStored() })
 	r := paired[entry]
 	takesName := r != nil && !r.isStored()
-	hasRival := takesName && (!match.Entry(entry.Entry).Names(&r.Event) || a.pairsWithout(r) >= len(paired))
+	isOnlyFit := takesName && match.Entry(entry.Entry).Names(&r.Event) && a.pairsWithout(r) < len(paired)
 	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
-	isOnlyCandidate := showsRequests && !hasRival
-	if takesName && !isOnlyCandidate {
-		for _, other := range a.rows {
-			other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
-		}
+	if !takesName || isOnlyFit {
+		a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
 	}
-	if hasRival {
-		return nil, false
+	isProven := isOnlyFit && showsRequests
+	if !takesName || isProven {
+		return r, false
 	}
-	a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
-	if takesName && !showsRequests {
-		return nil, true
+	r.mayBeListed = true
+	for _, other := range a.rows {
+		other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
 	}
-	return r, false
+	return nil, isOnlyFit
 }
 
 // pairsWithout returns how many entries can have a row if one row is left out.
