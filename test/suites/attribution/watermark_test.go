@@ -77,12 +77,18 @@ func TestWatermark(t *testing.T) {
 	eventually(t, "verify --strict", "The check ends at", true)
 
 	t.Run("--strict succeeds under traffic", func(t *testing.T) {
+		var busy [5]account // one account would reach its limit of mints, and the traffic would pause
+		for i := range busy {
+			busy[i] = c.minted(t, fmt.Sprint("busy", i))
+		}
+		mints := 0
 		traffic, stop := context.WithCancel(t.Context())
 		var minting, asking sync.WaitGroup
 		minting.Go(func() {
 			for tick := time.Tick(time.Second); traffic.Err() == nil; <-tick {
 				call := jane
-				call.Path = a.credential + "/mint"
+				call.Path = busy[mints%len(busy)].credential + "/mint"
+				mints++
 				_, err := c.Mint(t.Context(), call)
 				assert.NoError(t, err)
 			}
@@ -101,6 +107,7 @@ func TestWatermark(t *testing.T) {
 		asking.Wait()
 		stop()
 		minting.Wait()
+		t.Logf("%d runs of each command during %d mints", *strictRuns/4*4, mints)
 	})
 
 	t.Run("the audit log shows whose request a commit is", func(t *testing.T) {
