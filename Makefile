@@ -1,7 +1,7 @@
 # Run "make" to list the targets.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help env build tools test test-all test-race test-cluster lint generate bench robustness demo release sandbox sandbox-down
+.PHONY: help env build servers tools test-short test test-all test-race test-cluster lint generate bench robustness demo release sandbox sandbox-down
 
 # Builds, tests and releases share these flags, so that each package is compiled once.
 export CGO_ENABLED := 0
@@ -22,29 +22,33 @@ build: ## build mintlog, mintlog-audit and kubectl-credentials into bin/
 	@mkdir -p bin
 	go build -o bin/ ./cmd/mintlog ./cmd/mintlog-audit ./cmd/kubectl-credentials
 
+servers: ## put mintlog and the servers of "make test" into bin/
+	@./test/tools/build.sh test
+
 tools: ## put mintlog and the servers and tools of test-all into bin/
 	@./test/tools/build.sh all
 
 demo: ## mint, log in and attribute a password on real local servers
 	@./test/tools/build.sh demo
-	@env -u GOGC bin/demo
+	@env -u GOGC MINTLOG_INSTALL_PACKAGES=$${MINTLOG_INSTALL_PACKAGES-1} bin/demo
 
-test: ## run the unit tests and the main end-to-end tests
-	@./test/tools/build.sh test
+test-short: ## run the tests that need no server
+	go test -short -vet=off ./...
+
+test: servers ## run the unit tests and the main end-to-end tests
 	./test/tools/suite.sh main
 
 test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database engines, HA and fault injection
 	./test/tools/suite.sh extended
 
 # The race detector allocates, so the tests that count allocations run only in "make test".
-test-race: ## run the race detector on store, ingest, projector and mint/informers (needs gcc)
-	@./test/tools/build.sh test
-	CGO_ENABLED=1 MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory \
+test-race: servers ## run the race detector on store, ingest, projector and mint/informers (needs gcc)
+	CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory \
 		./store/... ./ingest/... ./projector/... ./mint/informers
 
 test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
 	@./test/tools/build.sh cluster
-	go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
+	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
 
 lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 	./test/tools/lint.sh

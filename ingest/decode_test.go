@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // mint is a request as kube-apiserver records it, of 1.1 KB.
@@ -268,6 +269,7 @@ func TestTheEventBehindATornLineIsFound(t *testing.T) {
 }
 
 func TestAHostileTornLineCostsLittle(t *testing.T) {
+	need.Time(t)
 	nested := strings.Repeat(`{"kind":"Event","a":`, 200_000) + `"credentials.cozystack.io`
 	lost, err := Salvage([]byte(nested), func(event.Event) { t.Fatal("there is no event") })
 	require.Error(t, err)

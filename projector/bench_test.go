@@ -26,6 +26,7 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -58,6 +59,7 @@ type bench struct {
 }
 
 func newBench(t testing.TB) *bench {
+	need.Sandbox(t)
 	cluster := startCluster()
 	b := &bench{t: t, admin: cluster.Kubernetes(sandbox.ClusterAdmin, 0), directory: t.TempDir(), log: &output.Buffer{}}
 	b.namespace = b.newNamespace(cluster)

@@ -7,11 +7,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // Windows lacks what Linux has alone, and what macOS has as well. It is only checked for types, with all that the plugin
 // imports: a compiler would take minutes.
 func TestThePluginCanBeBuiltForSystemsOtherThanLinux(t *testing.T) {
+	need.Extended(t)
 	loaded, err := packages.Load(&packages.Config{
 		Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports | packages.NeedDeps | packages.NeedTypes | packages.NeedTypesSizes,
 		Env:  append(os.Environ(), "GOOS=windows", "GOARCH=amd64", "CGO_ENABLED=0"),

@@ -9,9 +9,11 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestWhoMaxRows(t *testing.T) {
+	need.Time(t)
 	var log strings.Builder
 	e := auditlog.Write(auditlog.Mint(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), 0), 0, "ci", "update")
 	for n := range 30_001 {

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 const (
@@ -56,9 +58,7 @@ func read(t *testing.T, path ...string) string {
 // promtool runs bin/promtool and returns what it prints.
 func promtool(t *testing.T, arguments ...string) (string, error) {
 	t.Helper()
-	path := filepath.Join("..", "..", "bin", "promtool")
-	_, err := os.Stat(path)
-	require.NoError(t, err, "run make tools")
+	path := need.Program(t, "promtool")
 	out, err := exec.Command(path, arguments...).CombinedOutput()
 	return string(out), err
 }

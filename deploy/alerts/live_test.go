@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -123,6 +124,7 @@ func (i *installation) mintAndAwaitMeasurement() {
 }
 
 func TestDefaultInstallationFiresOnlyWhileSomethingIsBroken(t *testing.T) {
+	need.Tools(t)
 	t.Parallel()
 	i := install(t, sandbox.Open(t, sandbox.Options{Apiservers: 1}), "--victorialogs=")
 	wait.True(t, func() bool {
@@ -156,6 +158,7 @@ func TestDefaultInstallationFiresOnlyWhileSomethingIsBroken(t *testing.T) {
 }
 
 func TestOutagesOfVictoriaLogsAndNATSFireTheirAlerts(t *testing.T) {
+	need.Tools(t)
 	t.Parallel()
 	s := sandbox.Open(t, sandbox.Options{Apiservers: 1})
 	nats, err := s.StartNATS(context.Background())

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 type panel struct {
@@ -61,6 +63,7 @@ func boards(t *testing.T) map[string]board {
 }
 
 func TestTheDashboardsAreWhatTheGeneratorWrites(t *testing.T) {
+	need.Extended(t)
 	sources, err := filepath.Glob("generator/*")
 	require.NoError(t, err)
 	for _, source := range sources { // has go test see them, so that a result is not taken from its cache
@@ -116,10 +119,7 @@ func TestEachPanelSaysWhatItShowsAndInWhichUnit(t *testing.T) {
 func TestEachQueryIsPromQLOverMetricsOfTheCatalogueAndShowsNoName(t *testing.T) {
 	catalogue, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "metrics.md"))
 	require.NoError(t, err)
-	promtool, err := filepath.Abs(filepath.Join("..", "..", "bin", "promtool"))
-	require.NoError(t, err)
-	_, err = os.Stat(promtool)
-	require.NoError(t, err, "run make tools")
+	promtool := need.Program(t, "promtool")
 	metric, histogram := regexp.MustCompile(`mintlog_[a-z_]+`), regexp.MustCompile(`_(bucket|sum|count)$`)
 	type recording struct {
 		Record string `json:"record"`

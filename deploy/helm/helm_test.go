@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // named is an account of a release.
@@ -28,9 +29,7 @@ type named struct {
 // render renders one chart over the names with the real helm.
 func render(t *testing.T, template string, names []named) (string, error) {
 	t.Helper()
-	helm, err := filepath.Abs("../../bin/helm")
-	require.NoError(t, err)
-	require.FileExists(t, helm, `run "make tools"`)
+	helm := need.Program(t, "helm")
 	chart := t.TempDir()
 	write := func(name string, content []byte) {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(chart, name)), 0o700))

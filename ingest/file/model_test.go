@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -217,7 +218,7 @@ func newModel(t *testing.T, seed uint64) *model {
 }
 
 func TestEveryEventArrivesOnceInOrderWhateverIsRotatedAndRestarted(t *testing.T) {
-	for seed := range uint64(5) {
+	for seed := range uint64(need.Rounds(1, 5)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			m.run(false)
@@ -230,7 +231,7 @@ func TestEveryEventArrivesOnceInOrderWhateverIsRotatedAndRestarted(t *testing.T)
 }
 
 func TestEveryEventArrivesThoughTheTailerIsKilled(t *testing.T) {
-	for seed := range uint64(5) {
+	for seed := range uint64(need.Rounds(1, 5)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, 100+seed)
 			m.run(true)
@@ -243,7 +244,7 @@ func TestEveryEventArrivesThoughTheTailerIsKilled(t *testing.T) {
 
 func TestWhatIsMissingLiesInRecordedGapsWhateverIsDeletedAndKilled(t *testing.T) {
 	lost, gaps := 0, 0
-	for seed := range uint64(10) {
+	for seed := range uint64(need.Rounds(1, 10)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, 200+seed)
 			m.deletes = true

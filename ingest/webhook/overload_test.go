@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // hold has publications wait, and returns what lets them go.
@@ -50,6 +51,7 @@ func TestNoMoreBodiesAreReadAtATimeThanMayBe(t *testing.T) {
 }
 
 func TestMemoryDoesNotGrowWithABody(t *testing.T) {
+	need.Time(t)
 	b := newBench(t)
 	b.start()
 	item := strings.Replace(mintItem("1"), `"level"`, `"responseObject":{"x":"`+strings.Repeat("y", 1<<10)+`"},"level"`, 1)

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"testing"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 var (
@@ -32,6 +34,7 @@ func compare(t *testing.T, b []byte) {
 }
 
 func TestAWordIsFoundAtEveryOffset(t *testing.T) {
+	need.Time(t)
 	for _, word := range []string{"credentials.cozystack.io", `.account"`, "secrets.lux.network", `\u0061`, `\u002E`, "ToM", `\u0054`} {
 		for _, from := range []int{0, 63 * stride} {
 			for size := from + len(word); size < from+3*stride; size++ {

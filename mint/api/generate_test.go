@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestTheGeneratedCodeIsWhatTheTypesGenerate(t *testing.T) {
+	need.Extended(t)
 	// go test caches a result until a file that the test itself has read changes: read what the script reads.
 	for _, pattern := range []string{"generate.sh", "*/*.go", "../../store/*/*.go", "../../test/tools/codegen/go.*"} {
 		files, err := filepath.Glob(pattern)

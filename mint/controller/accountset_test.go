@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -63,6 +64,7 @@ func awaitEvent(t *testing.T, namespace string, on types.UID, reason string) {
 }
 
 func TestAccountSetLifecycle(t *testing.T) {
+	need.Tools(t)
 	const ns = "set-lifecycle"
 	run(t)
 	require.NoError(t, servers().AddNamespace(t.Context(), ns))
@@ -117,6 +119,7 @@ func TestAccountSetReportsWhatItsKindCannotServe(t *testing.T) {
 }
 
 func TestOnANameCollisionTheExistingOwnerKeepsItsSecrets(t *testing.T) {
+	need.Tools(t)
 	const name = "collide-orders"
 	releaseFirst, setFirst := tenant(t, "release-first"), tenant(t, "set-first")
 	run(t)
@@ -141,6 +144,7 @@ func TestOnANameCollisionTheExistingOwnerKeepsItsSecrets(t *testing.T) {
 }
 
 func TestAccountSetAdmissionRequiresUseAndAFixedKind(t *testing.T) {
+	need.Tools(t)
 	require.NoError(t, servers().AllowAccountSets(t.Context(), "allowed"))
 	jane := dynamic.NewForConfigOrDie(servers().RESTConfig(sandbox.Jane, 0)).Resource(sandbox.AccountSets).Namespace(sandbox.TenantAcme)
 	create := func(kind string) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // throughValues is a state whose stored forms go into the values.
@@ -161,9 +162,7 @@ func TestWhatIsTakenForAStringIsOneToHelm(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(chart, "templates"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("apiVersion: v2\nname: x\nversion: 1.0.0\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(chart, "templates", "x.yaml"), []byte(`apiVersion: {{ .Values | toJson | quote }}`), 0o600))
-	helm, err := filepath.Abs("../../bin/helm")
-	require.NoError(t, err)
-	require.FileExists(t, helm, `run "make tools"`)
+	helm := need.Program(t, "helm")
 	f := func(form string, want bool) {
 		t.Helper()
 		assert.Equal(t, want, definition.Literal(form), form)

@@ -19,10 +19,12 @@ import (
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/controller"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestReappliedAccountSet(t *testing.T) {
+	need.Tools(t)
 	ns := tenant(t, "set-reapplied")
 	define(t, "Hashed", users)
 	define(t, "Readable", object{"format": object{"name": "plaintext"}, "accounts": users["accounts"]})

@@ -31,6 +31,7 @@ import (
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -49,6 +50,7 @@ func TestMain(m *testing.M) { suite.Main(m, 0) }
 // as is the identity of one of mintlog's service accounts.
 func as(t *testing.T, name string) *rest.Config {
 	t.Helper()
+	need.Sandbox(t)
 	file, err := servers().ServiceAccountKubeconfig(t.Context(), name, 0)
 	require.NoError(t, err)
 	config, err := clientcmd.BuildConfigFromFlags("", file)
@@ -184,6 +186,7 @@ func awaitNoSecret(t *testing.T, namespace, name string) {
 
 func tenant(t *testing.T, name string) string {
 	t.Helper()
+	need.Sandbox(t)
 	require.NoError(t, servers().AddTenant(t.Context(), name))
 	t.Cleanup(func() { // later roles would look at its applications too
 		require.NoError(t, releases(name).DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{}))
@@ -197,6 +200,7 @@ var users = object{"format": object{"name": "sha256"}, "accounts": []any{object{
 
 func define(t *testing.T, kind string, block object) {
 	t.Helper()
+	need.Sandbox(t)
 	require.NoError(t, servers().InstallDefinition(t.Context(), kind, block))
 }
 
@@ -215,6 +219,7 @@ func serveSince(t *testing.T, kind string, block object, first time.Time) {
 // recordKind records when a kind's block was first seen, as the role does.
 func recordKind(t *testing.T, kind string, first time.Time) {
 	t.Helper()
+	need.Sandbox(t)
 	kinds := admin().CoreV1().ConfigMaps(sandbox.Namespace)
 	seen := map[string]string{kind: first.UTC().Format(time.RFC3339)}
 	patch, err := json.Marshal(object{"data": seen})

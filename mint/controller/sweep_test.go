@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -41,6 +42,7 @@ func awaitNoGrant(t *testing.T, namespace, release string) {
 }
 
 func TestTheGrantOfAnApplicationThatIsDeletedAloneIsTakenBackWhetherOrNotSomebodyLooks(t *testing.T) {
+	need.Tools(t)
 	r := run(t)
 	ns := tenant(t, "tenant-orphaned")
 	serve(t, "Orphaned", users)

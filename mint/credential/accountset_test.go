@@ -19,7 +19,7 @@ import (
 // inAccountSet applies an AccountSet, and returns its account "blue" once the caches have it.
 func inAccountSet(t *testing.T, kind, name string, users ...string) *subject {
 	t.Helper()
-	w := theWorld()
+	w := theWorld(t)
 	set, err := w.servers.Apply(t.Context(), sandbox.TenantAcme, sandbox.AccountSet(kind, name, users...))
 	require.NoError(t, err)
 	wait.True(t, func() bool {

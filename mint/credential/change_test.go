@@ -289,7 +289,7 @@ func layRefusals(t *testing.T, w *world) {
 }
 
 func TestWhatKubeAPIServerSaysOfASecretThatItRefusesIsNotPassedOn(t *testing.T) {
-	layRefusals(t, theWorld())
+	layRefusals(t, theWorld(t))
 	f := func(reason metav1.StatusReason, wantCode, code int32, says string, more ...func(*call)) {
 		t.Helper()
 		s := seeded(t, sandbox.TenantAcme, func(secret *corev1.Secret) { secret.Annotations[refuse] = string(reason) })

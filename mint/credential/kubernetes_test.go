@@ -37,6 +37,7 @@ import (
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -66,8 +67,8 @@ func (w *world) Stop() error {
 	return w.servers.Stop()
 }
 
-// theWorld starts the real servers, and the mint server's caches, when the first test asks for them.
-var theWorld = suite.Share(func(ctx context.Context) (w *world, err error) {
+// sharedWorld starts the real servers, and the mint server's caches, when the first test asks for them.
+var sharedWorld = suite.Share(func(ctx context.Context) (w *world, err error) {
 	w = &world{}
 	if w.servers, err = sandbox.Start(ctx, sandbox.Options{Apiservers: 1}); err != nil {
 		return nil, err
@@ -148,10 +149,16 @@ type subject struct {
 	secret     string
 }
 
+func theWorld(t *testing.T) *world {
+	t.Helper()
+	need.Sandbox(t)
+	return sharedWorld()
+}
+
 // declared declares an account of an application of its own. It has no Secret yet.
 func declared(t *testing.T, namespace string) *subject {
 	t.Helper()
-	w := theWorld()
+	w := theWorld(t)
 	application := fmt.Sprintf("a%d", w.count.Add(1))
 	_, err := w.servers.InstallRelease(t.Context(), namespace, "Postgres", application, map[string]any{
 		"users": map[string]any{"app": map[string]any{}},

@@ -36,7 +36,7 @@ func newHook(t *testing.T) *webhooktest.Hook {
 // ofKind declares an application of a kind of its own with that block, and is about its account app.
 func ofKind(t *testing.T, block map[string]any) *subject {
 	t.Helper()
-	w := theWorld()
+	w := theWorld(t)
 	kind := fmt.Sprintf("Wiki%d", w.count.Add(1))
 	require.NoError(t, w.servers.InstallDefinition(t.Context(), kind, block))
 	_, err := w.servers.InstallRelease(t.Context(), sandbox.TenantAcme, kind, "docs", map[string]any{"users": map[string]any{"app": map[string]any{}}})
@@ -84,7 +84,7 @@ func (s *server) read(t *testing.T, of *subject) (*v1alpha1.Credential, error) {
 
 func TestAPasswordIsStoredAsTheWebhookSays(t *testing.T) {
 	h := newHook(t)
-	s, of := theWorld().serve(t, nil), ofKind(t, byWebhook(h, 5))
+	s, of := theWorld(t).serve(t, nil), ofKind(t, byWebhook(h, 5))
 	answer, err := s.mint(t, of)
 	require.NoError(t, err)
 	assert.True(t, string(of.live(t).Data["password"]) == webhooktest.Turned(answer.Status.Password))
@@ -103,7 +103,7 @@ func TestTheViewSaysHowThisPasswordIsStoredWhateverTheNextWillBe(t *testing.T) {
 	block := func(format string) map[string]any {
 		return map[string]any{"format": map[string]any{"name": format}, "accounts": []any{map[string]any{"kind": "ValuesMap", "path": "users"}}}
 	}
-	s, of := theWorld().serve(t, nil), ofKind(t, block("plaintext"))
+	s, of := theWorld(t).serve(t, nil), ofKind(t, block("plaintext"))
 	_, err := s.mint(t, of)
 	require.NoError(t, err)
 	release, ok := of.cluster.Release(of.namespace, of.release)
@@ -125,7 +125,7 @@ func TestTheViewSaysHowThisPasswordIsStoredWhateverTheNextWillBe(t *testing.T) {
 
 func TestARevokeNeedsTheAccountSecretAlone(t *testing.T) {
 	h := newHook(t)
-	s := theWorld().serve(t, nil)
+	s := theWorld(t).serve(t, nil)
 	everywhere := listedBy(h)
 	everywhere["format"] = map[string]any{"name": "turned", "kind": "Webhook", "webhook": h.Reference(5)}
 	scram := map[string]any{"format": map[string]any{"name": "scram-sha-256"}, "accounts": []any{map[string]any{"kind": "ValuesMap", "path": "users"}}}
@@ -177,7 +177,7 @@ func TestARevokeNeedsTheAccountSecretAlone(t *testing.T) {
 
 func TestAFormatWebhookThatFailsOrAnswersWrongHasNothingWritten(t *testing.T) {
 	h := newHook(t)
-	s, of, impatient := theWorld().serve(t, nil), ofKind(t, byWebhook(h, 10)), ofKind(t, byWebhook(h, 3))
+	s, of, impatient := theWorld(t).serve(t, nil), ofKind(t, byWebhook(h, 10)), ofKind(t, byWebhook(h, 3))
 	f := func(of *subject, want string, with http.HandlerFunc) {
 		t.Helper()
 		h.Answer(with)
@@ -243,7 +243,7 @@ func (p *patience) Format(ctx context.Context, kind string, to webhook.Config, f
 
 func TestWebhooksLeaveTimeToWrite(t *testing.T) {
 	h := newHook(t)
-	s, of := theWorld().serve(t, nil), ofKind(t, byWebhook(h, 10))
+	s, of := theWorld(t).serve(t, nil), ofKind(t, byWebhook(h, 10))
 	waiting := &patience{Webhooks: of.webhooks}
 	s.storage["credentials/mint"].(*operation).minter.Webhooks = waiting
 	h.Answer(func(w http.ResponseWriter, r *http.Request) {
@@ -264,7 +264,7 @@ func TestWebhooksLeaveTimeToWrite(t *testing.T) {
 
 func TestADryRunAsksTheWebhookAndWritesNothing(t *testing.T) {
 	h := newHook(t)
-	s, of := theWorld().serve(t, nil), ofKind(t, byWebhook(h, 5))
+	s, of := theWorld(t).serve(t, nil), ofKind(t, byWebhook(h, 5))
 	answer, err := s.mint(t, of, dry)
 	require.NoError(t, err)
 	assert.Empty(t, answer.Status.Password)
@@ -290,7 +290,7 @@ func TestAWriteThatIsReadBackAsksTheFormatWebhookNoSecondTime(t *testing.T) {
 
 func TestTheAccountsAreTheWebhooksAtAMint(t *testing.T) {
 	h := newHook(t)
-	s, of := theWorld().serve(t, nil), ofKind(t, listedBy(h))
+	s, of := theWorld(t).serve(t, nil), ofKind(t, listedBy(h))
 	eve := *of
 	eve.credential, eve.secret = of.release+".eve", of.release+".eve.account"
 	answer, err := s.mint(t, &eve)
@@ -310,7 +310,7 @@ func TestTheAccountsAreTheWebhooksAtAMint(t *testing.T) {
 
 func TestAReadAsksNoWebhook(t *testing.T) {
 	h := newHook(t)
-	s := theWorld().serve(t, nil)
+	s := theWorld(t).serve(t, nil)
 	block := listedBy(h)
 	block["format"] = map[string]any{"name": "turned", "kind": "Webhook", "webhook": h.Reference(5)}
 	of := ofKind(t, block)

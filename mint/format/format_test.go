@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/format"
-	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 const thousand = 1000
@@ -55,14 +55,10 @@ func stored(t *testing.T, name string, passwords []string) []string {
 // packages are Debian's that bring the programs other than PostgreSQL.
 var packages = map[string]string{"openssl": "openssl", "sha256sum": "coreutils"}
 
-// run returns the lines that a program prints. Where the program is not on the machine and cannot be installed, the
-// test fails.
+// run returns the lines that a program prints.
 func run(t *testing.T, input string, program string, arguments ...string) []string {
 	t.Helper()
-	require.NoError(t, debian.Need(t.Context(), os.Stderr, packages[program], func() bool {
-		_, err := exec.LookPath(program)
-		return err == nil
-	}), program)
+	need.SystemProgram(t, packages[program], program)
 	command := exec.Command(program, arguments...)
 	command.Stdin = strings.NewReader(input)
 	var failure bytes.Buffer

@@ -22,6 +22,7 @@ import (
 
 func startPostgreSQL(t *testing.T) *postgres.Postgres {
 	t.Helper()
+	postgres.Need(t)
 	server, err := postgres.Start(t.Context(), "", os.Stderr)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, server.Stop()) })

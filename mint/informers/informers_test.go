@@ -27,6 +27,7 @@ import (
 
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -39,6 +40,7 @@ var servers *sandbox.Sandbox
 var customResourceDefinitions = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 
 func TestMain(m *testing.M) {
+	need.Sandbox(need.Package)
 	servers = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 		return sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr})
 	})()

@@ -35,6 +35,7 @@ func TestAnApplicationGetsItsPasswordAndNobodySeesIt(t *testing.T) {
 	_, err = cluster.InstallRelease(ctx, beta.name, "Postgres", "orders", object{"users": object{"app": object{}}})
 	require.NoError(t, err)
 	require.NoError(t, cluster.AwaitServed(ctx, beta.name, []string{"postgres-orders.app"}))
+	postgres.Need(t)
 	database, err := postgres.Start(ctx, "", t.Output())
 	require.NoError(t, err)
 	defer database.Stop()

@@ -31,6 +31,7 @@ import (
 	"github.com/mintlog/mintlog/mint/kms"
 	"github.com/mintlog/mintlog/mint/kms/wire/wiretest"
 	"github.com/mintlog/mintlog/mint/policyprobe"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -51,6 +52,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	suite.Share(startOperator)()
 	suite.Main(m, 8)
 }

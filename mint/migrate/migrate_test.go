@@ -43,6 +43,7 @@ import (
 	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/mint/migrate"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -66,6 +67,7 @@ const withAccountSecrets = "with-account-secrets"
 var cluster *sandbox.Sandbox
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 		s, err := sandbox.Start(ctx, sandbox.Options{Apiservers: 1, AuditPolicy: everything, Log: os.Stderr})
 		if err != nil {

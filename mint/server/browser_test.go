@@ -20,8 +20,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/mintlog/mintlog/test/framework/debian"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
@@ -35,6 +35,7 @@ await fetch(query.get('done'), quietly)
 </script>`
 
 func TestAPageMintsInTheNameOfWhoeverReadsItOnlyWhereItBelongs(t *testing.T) {
+	need.Extended(t)
 	s := cluster(t)
 	b := newBrowser(t)
 	files := t.TempDir()
@@ -129,8 +130,7 @@ type browser struct{ program, profile string }
 
 func newBrowser(t *testing.T) browser {
 	t.Helper()
-	program, err := debian.NeedProgram(t.Context(), os.Stderr, "chromium", "chromium")
-	require.NoError(t, err)
+	program := need.SystemProgram(t, "chromium", "chromium")
 	return browser{program: program, profile: t.TempDir()}
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/server"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -77,6 +78,7 @@ func TestMain(m *testing.M) { suite.Main(m, 0) }
 
 func cluster(t *testing.T) *served {
 	t.Helper()
+	need.Sandbox(t)
 	return shared()
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -89,6 +90,7 @@ func (i *installation) checkRepair() {
 func TestVerifyThroughTheLifeOfAnInstallation(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
+	need.Sandbox(t)
 	box, err := sandbox.Start(ctx, sandbox.Options{Apiservers: 1, NoControllerManager: true})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, box.Stop()) })

@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -98,8 +99,10 @@ func recordGap(t *testing.T, o stream.Options, g gap.Gap) {
 }
 
 func TestAcceptedLosses(t *testing.T) {
+	need.Extended(t)
 	t.Parallel()
 	ctx := t.Context()
+	need.Sandbox(t)
 	box, err := sandbox.Start(ctx, sandbox.Options{Apiservers: 1, NoControllerManager: true})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, box.Stop()) })

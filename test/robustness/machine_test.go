@@ -8,9 +8,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
+	need.Mounts(need.Package)
 	if err := privately(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

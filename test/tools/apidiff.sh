@@ -17,6 +17,7 @@ for archive in test/tools/apidiff/*.tar.gz; do
   release=$(basename "$archive" .tar.gz)
   mkdir "$scratch/$release"
   tar -xzf "$archive" -C "$scratch/$release"
+  cp go.mod go.sum "$scratch/$release" # so that dependencies are compiled at one version
   (cd "$scratch/$release" && "$apidiff" -m -w "$scratch/api" "$module")
   "$apidiff" -m -incompatible "$scratch/api" "$module" >"$scratch/report" 2>&1 || { cat "$scratch/report" >&2; exit 1; }
   # Other modules cannot name an internal package, so a type may move between two of them. An untyped constant compiles

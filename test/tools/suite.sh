@@ -1,45 +1,32 @@
 #!/usr/bin/env bash
-# suite.sh main|extended: runs one half of the tests. extended.txt lists the extended half, and the main half is everything
-# else, so every test runs exactly once.
+# suite.sh main|extended: runs one half of the tests. In the main half, test/framework/need lists each test that it skips or
+# runs shallowly. The extended half runs that list.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-
-patterns=() names=()
-while read -r entry _; do
-  case $entry in
-    '' | '#'*) ;;
-    Test*) names+=("$entry") ;;
-    *) patterns+=("$entry") ;;
-  esac
-done <test/tools/extended.txt
-expression="^($(IFS='|' && echo "${names[*]}"))\$"
-
-directories() { go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$@" | sed "s|^$(go list -m)|.|"; }
-extended=$(directories "${patterns[@]}")
-main=$(directories ./... | grep -vxF "$extended")
+deferred=$PWD/bin/deferred-tests
 
 # make lint runs go vet. Results are not cached, because most depend on the programs in bin/.
 run() { xargs go test "$@" -vet=off -count=1 -timeout 30m; }
 
 case ${1:-} in
   main)
-    # These take longest or mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
+    : >"$deferred"
+    export MINTLOG_SUITE=main MINTLOG_DEFERRED=$deferred MINTLOG_NO_CONTROLLER_MANAGER=1
     echo "running the tests: the first result takes about three minutes"
-    export MINTLOG_NO_SYSTEM_PACKAGES=1 MINTLOG_NO_CONTROLLER_MANAGER=1
-    run -p 4 -skip "$expression" <<<"./test/compat ./store/stream ./test/suites/e2e ./mint/controller ./projector/verify ./store/archive $main"
+    # These take longest or mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
+    run -p 6 <<<"./test/compat ./mint/controller ./store/stream ./test/suites/e2e ./projector/verify ./store/archive ./..."
+    echo "bin/deferred-tests lists the $(sort -u "$deferred" | wc -l) packages and tests that are left to \"make test-all\""
     ;;
   extended)
-    mixed=
-    for name in "${names[@]}"; do
-      found=$(grep -rl --include='*_test.go' --exclude-dir=bin "^func $name(" . | sed 's|/[^/]*$||' | grep -xF "$main") ||
-        { echo "test/tools/extended.txt: no package of the main suite has $name" >&2; exit 1; }
-      mixed+=$found$'\n'
-    done
+    export MINTLOG_SUITE=all
+    whole=$(awk -F '\t' '$2 == "" {print $1}' "$deferred" | sort -u)
+    mixed=$(awk -F '\t' '$2 != "" {print $1}' "$deferred" | sort -u)
+    names=$(awk -F '\t' '$2 != "" {print $2}' "$deferred" | sort -u | paste -sd '|')
     command -v fluent-bit >/dev/null ||
       echo "NOT RUN: no fluent-bit in PATH, so test/suites/shippers checks only Fluent Bit's configuration and record shapes"
     status=0
-    run -p 3 <<<"$extended" || status=1
-    sort -u <<<"$mixed" | run -p 3 -run "$expression" || status=1
+    run -p 3 <<<"${whole//"$PWD"/.}" || status=1
+    run -p 3 -run "^($names)\$" <<<"${mixed//"$PWD"/.}" || status=1
     CGO_ENABLED=1 run -C cmd/fluentbit <<<./... || status=1
     run -C deploy/release <<<./... || status=1
     exit $status

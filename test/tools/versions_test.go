@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // versions are those of the modules that packages are built from.
@@ -30,6 +32,7 @@ func versions(t *testing.T, folder string, packages ...string) map[string]string
 }
 
 func TestMintlogAndTheServersShareTheVersionsOfWhatTheyAreBuiltFromSoThatItIsCompiledOnce(t *testing.T) {
+	need.Extended(t)
 	ours, servers := versions(t, "../..", "./cmd/..."), versions(t, "servers", "tool")
 	require.Contains(t, ours, "k8s.io/apiserver")
 	for path, version := range servers {

@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/mint/format"
 	"github.com/mintlog/mintlog/mint/webhook"
 	"github.com/mintlog/mintlog/mint/webhook/webhooktest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
@@ -153,6 +154,7 @@ func TestWhatATerminalWouldActOnIsNotPrinted(t *testing.T) {
 }
 
 func TestACheckOfAClusterLooksAtAllItsDefinitionsAndApplications(t *testing.T) {
+	need.Sandbox(t)
 	servers, err := sandbox.Start(t.Context(), sandbox.Options{Apiservers: 1})
 	require.NoError(t, err, "the real servers are needed: make tools")
 	t.Cleanup(func() { require.NoError(t, servers.Stop()) })

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // newest is a credential whose newest operation is attributed in some way.
@@ -49,6 +50,7 @@ func TestAWaitEndsWhenTheAuditLogNamesSomebody(t *testing.T) {
 }
 
 func TestAWaitForAnAttributionTellsWhyItWasInVain(t *testing.T) {
+	need.Time(t)
 	f := func(code int, want string, answer http.HandlerFunc, args ...string) {
 		t.Helper()
 		s := newServer(t)

@@ -23,6 +23,7 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -110,6 +111,7 @@ func (f *streamFixture) waiting(s *stream.Stream, consumer stream.Consumer) int 
 }
 
 func TestStreamServer(t *testing.T) {
+	need.Time(t)
 	events := auditlog.Mints(time.Now(), 0, 3)
 
 	t.Run("shares its directory with mode all", func(t *testing.T) {

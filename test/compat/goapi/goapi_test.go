@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/compat/goapi"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 const (
@@ -34,6 +35,7 @@ func compile(t *testing.T, module string, sources map[string]string) (string, er
 }
 
 func TestReleasedGoAPI(t *testing.T) {
+	need.Time(t)
 	releases, err := filepath.Glob(filepath.Join(repository, "test/tools/apidiff/*.tar.gz"))
 	require.NoError(t, err)
 	require.NotEmpty(t, releases)
@@ -49,6 +51,7 @@ func TestReleasedGoAPI(t *testing.T) {
 }
 
 func TestGeneratedSource(t *testing.T) {
+	need.Time(t)
 	const released = `package lib
 const Limit = 10
 type Kind string

@@ -16,25 +16,16 @@ import (
 	"time"
 )
 
-// Installs says whether Need installs packages here: as root, where there is apt-get.
-func Installs() bool { return apt() != "" && os.Getuid() == 0 }
-
-// Allowed fails under "make test", which must not depend on a system package even on a machine that has it.
-func Allowed(name string) error {
-	if os.Getenv("MINTLOG_NO_SYSTEM_PACKAGES") != "" {
-		return fmt.Errorf("a test that needs the package %s must be listed in test/tools/extended.txt", name)
-	}
-	return nil
+// Installs reports whether Need installs packages: only on request, as root, and with apt-get.
+func Installs() bool {
+	return os.Getenv("MINTLOG_INSTALL_PACKAGES") == "1" && apt() != "" && os.Getuid() == 0
 }
 
-// Need makes sure that what a package brings is there. Where it is missing, the package is installed if this is Debian
-// and we are root, with a line of progress before and after (nil: nowhere); otherwise the error names the package. No
+// Need makes sure that what a package brings is there. Where it is missing, the package is installed if Installs
+// allows it, with a line of progress before and after (nil: nowhere); otherwise the error names the package. No
 // service of the package is started by its installation. Processes that need something at the same time wait for one
 // another.
 func Need(ctx context.Context, progress io.Writer, name string, there func() bool) error {
-	if err := Allowed(name); err != nil {
-		return err
-	}
 	if there() {
 		return nil
 	}

@@ -23,6 +23,14 @@ func TestWhereNothingCanBeInstalledTheErrorNamesThePackage(t *testing.T) {
 	require.ErrorContains(t, err, "apt-get install openssl")
 }
 
+func TestInstallationNeedsARequest(t *testing.T) {
+	a := newAPT(t, "touch brought")
+	t.Setenv("PATH", a.folder)
+	t.Setenv("MINTLOG_INSTALL_PACKAGES", "")
+	require.ErrorIs(t, Need(t.Context(), nil, "some", a.brought), ErrMissing)
+	assert.Empty(t, a.calls(t))
+}
+
 func TestTwoThatNeedTheSameInstallItOnceAndAskNothing(t *testing.T) {
 	a := newAPT(t, `
 if read -r answer; then echo "it was answered"; exit 1; fi

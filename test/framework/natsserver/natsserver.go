@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
@@ -24,6 +25,7 @@ type Server struct {
 // Start starts one for a test, with more lines of configuration if there are any. It is killed when the test ends.
 func Start(t testing.TB, more ...string) *Server {
 	t.Helper()
+	need.Program(t, "nats-server")
 	s, err := Run(t.Context(), "nats-server", t.TempDir(), more...)
 	require.NoError(t, err)
 	t.Cleanup(s.Kill)

@@ -11,13 +11,20 @@ import (
 	"strconv"
 
 	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
+
+// Need declares that a test requires PostgreSQL.
+func Need(t need.T) {
+	t.Helper()
+	need.SystemPackage(t, func(ctx context.Context) error {
+		_, err := find(ctx, os.Stderr)
+		return err
+	})
+}
 
 // find is the folder of PostgreSQL's programs.
 func find(ctx context.Context, progress io.Writer) (string, error) {
-	if err := debian.Allowed("postgresql"); err != nil {
-		return "", err
-	}
 	if programs := installed(); programs != "" {
 		return programs, nil
 	}

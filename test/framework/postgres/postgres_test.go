@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/suite"
 )
@@ -20,6 +21,7 @@ import (
 var server *postgres.Postgres
 
 func TestMain(m *testing.M) {
+	postgres.Need(need.Package)
 	server = suite.Share(func(ctx context.Context) (*postgres.Postgres, error) { return postgres.Start(ctx, "", os.Stderr) })()
 	suite.Main(m, 0)
 }

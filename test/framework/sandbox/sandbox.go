@@ -46,7 +46,7 @@ type Options struct {
 
 	// NoControllerManager starts no kube-controller-manager, so that none has to be built. ClusterRoles are aggregated once,
 	// at startup. Nothing collects garbage or deletes namespaces. "make test" sets it for every sandbox, through
-	// MINTLOG_NO_CONTROLLER_MANAGER.
+	// MINTLOG_NO_CONTROLLER_MANAGER. It is also set if bin/ lacks the program, so a test that relies on it must declare it.
 	NoControllerManager bool
 
 	ExtraAPIServerFlags []string // of every kube-apiserver, behind the sandbox's own: "--audit-webhook-config-file=…"
@@ -116,7 +116,7 @@ func prepare(options Options) (*Sandbox, error) {
 	if options.Apiservers == 0 {
 		options.Apiservers = 2
 	}
-	if os.Getenv("MINTLOG_NO_CONTROLLER_MANAGER") != "" {
+	if _, err := process.Binary("kube-controller-manager"); err != nil || os.Getenv("MINTLOG_NO_CONTROLLER_MANAGER") != "" {
 		options.NoControllerManager = true
 	}
 	root, err := process.Root()

@@ -11,11 +11,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestASandboxListensOnLoopbackOnlyAndLeavesNoProcessAndNoDirectoryWhenItIsInterrupted(t *testing.T) {
+	need.Tools(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	s, err := sandbox.Start(ctx, sandbox.Options{Apiservers: 1})
 	require.NoError(t, err)

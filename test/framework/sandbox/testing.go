@@ -9,12 +9,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // Open starts a sandbox for a test, and stops it after the test's later cleanups. If the test has failed, what the
 // servers said is kept.
 func Open(t testing.TB, options Options) *Sandbox {
 	t.Helper()
+	need.Sandbox(t)
 	// A test's own context ends before its cleanups run, and a sandbox with its context.
 	s, err := Start(context.Background(), options)
 	require.NoError(t, err)

@@ -33,7 +33,7 @@ func Share[T server](start func(ctx context.Context) (T, error)) func() T {
 	return sync.OnceValue(func() T {
 		s, err := start(interrupted)
 		if err != nil {
-			panic(fmt.Errorf("the tests need their servers (make tools): %w", err))
+			panic(fmt.Errorf("starting a shared server, whose programs the test must declare with package need: %w", err))
 		}
 		mutex.Lock()
 		defer mutex.Unlock()

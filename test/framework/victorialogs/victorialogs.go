@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
@@ -28,6 +29,7 @@ type Server struct {
 // Start starts one for a test with an empty archive and more flags. It is killed when the test ends.
 func Start(t testing.TB, flags ...string) *Server {
 	t.Helper()
+	need.Program(t, "victoria-logs")
 	directory := t.TempDir()
 	s, err := Run(t.Context(), directory, filepath.Join(directory, "log"), flags...)
 	require.NoError(t, err)

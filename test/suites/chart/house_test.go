@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 )
@@ -22,6 +23,7 @@ import (
 var cluster *sandbox.Sandbox
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 		return sandbox.Start(ctx, sandbox.Options{Log: os.Stderr, Apiservers: 1, AuditPolicy: everyWrite()})
 	})()

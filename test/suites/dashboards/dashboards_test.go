@@ -23,7 +23,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/mintlog/mintlog/store/ledger"
-	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -69,8 +69,7 @@ func startMonitoring(t *testing.T, s *sandbox.Sandbox) proxy {
 	require.NoError(t, os.Mkdir(directory, 0o700))
 	config := filepath.Join(directory, "config")
 	start := func(name, text string, arguments ...string) string {
-		program, err := debian.NeedProgram(t.Context(), os.Stderr, name, name)
-		require.NoError(t, err)
+		program := need.SystemProgram(t, name, name)
 		address, err := process.FreeAddress()
 		require.NoError(t, err)
 		fill := strings.NewReplacer("ADDRESS", address, "CONFIG", config+"."+name).Replace

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -22,6 +23,7 @@ import (
 var cluster *sandbox.Sandbox
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 		root, err := process.Root()
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
@@ -21,6 +22,7 @@ import (
 // startMySQL runs conda-forge's MySQL. It returns the directory of its programs, its port, and a way to run SQL as root.
 func startMySQL(t *testing.T) (programs, port string, execute func(ctx context.Context, statements string) error) {
 	t.Helper()
+	need.Command(t, "install micromamba, which provides MySQL", "micromamba", "--version")
 	directory := t.TempDir()
 	programs, data := filepath.Join(directory, "mysql", "bin"), filepath.Join(directory, "data")
 	server := []string{"--no-defaults", "--datadir=" + data, "--innodb-flush-log-at-trx-commit=0", "--innodb-redo-log-capacity=8M", "--innodb-use-native-aio=0"}

@@ -22,14 +22,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // installAxe installs the accessibility checker that testdata/axe pins and returns its source.
 func installAxe(t *testing.T) string {
 	t.Helper()
-	npm, err := debian.NeedProgram(t.Context(), os.Stderr, "npm", "npm")
-	require.NoError(t, err)
+	npm := need.SystemProgram(t, "npm", "npm")
 	install := exec.CommandContext(t.Context(), npm, "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
 	install.Dir = t.TempDir()
 	require.NoError(t, os.CopyFS(install.Dir, os.DirFS("testdata/axe")))
@@ -49,8 +48,7 @@ type browser struct {
 
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
-	program, err := debian.NeedProgram(t.Context(), os.Stderr, "chromium", "chromium")
-	require.NoError(t, err)
+	program := need.SystemProgram(t, "chromium", "chromium")
 	b := &browser{profile: t.TempDir(), axe: installAxe(t)}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.UserDataDir(b.profile), chromedp.NoSandbox)
 	allocator, end := chromedp.NewExecAllocator(context.Background(), options...) // a test's context ends before its cleanups run

@@ -22,6 +22,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -39,6 +40,7 @@ var shared house
 
 // TestMain has more tests run in parallel than there are processors, for most wait for what is on its way.
 func TestMain(m *testing.M) {
+	need.Sandbox(need.Package)
 	shared = suite.Share(func(ctx context.Context) (house, error) {
 		return furnished(ctx, sandbox.Options{Log: os.Stderr}, func(s *sandbox.Sandbox) error { _, err := s.Serve(ctx); return err })
 	})()

@@ -14,12 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func TestAnApplicationDeletedAndRecreatedHasNewAccountsWithoutAPast(t *testing.T) {
+	need.Tools(t)
 	t.Parallel()
 	credential := shared.application(t, "phoenix")
 	before := shared.secret(t, credential).UID
@@ -68,6 +70,7 @@ func TestAMintThatMustBeTheFirstMakesTheAccountSecretAndIsAttributed(t *testing.
 }
 
 func TestANamespaceWithAccountsCanBeDeleted(t *testing.T) {
+	need.Tools(t)
 	t.Parallel()
 	const namespace = "tenant-acme-gone"
 	require.NoError(t, shared.AddTenant(t.Context(), namespace))

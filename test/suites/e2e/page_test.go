@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
@@ -27,6 +28,7 @@ import (
 )
 
 func TestThePage(t *testing.T) {
+	need.Extended(t)
 	t.Parallel()
 	b := startBrowser(t)
 	var password string

@@ -19,6 +19,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -41,6 +42,7 @@ func awaitWho(t *testing.T, credential, newest string) {
 }
 
 func TestWhateverLockedAClientOutStandsInTheFirstRow(t *testing.T) {
+	need.Tools(t)
 	t.Parallel()
 	f := func(application, first, panel, now string, lockOut func(t *testing.T, credential string)) {
 		t.Run(application, func(t *testing.T) {

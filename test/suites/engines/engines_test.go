@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/mint/format"
+	"github.com/mintlog/mintlog/test/framework/need"
+	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/suites/engines"
 )
@@ -30,7 +32,17 @@ func share[E engines.Engine](start func(context.Context, io.Writer) (E, error)) 
 	return suite.Share(func(ctx context.Context) (E, error) { return start(ctx, os.Stderr) })
 }
 
-func TestMain(m *testing.M) { suite.Main(m, 0) }
+func TestMain(m *testing.M) {
+	need.Tools(need.Package)
+	postgres.Need(need.Package)
+	for program, debianPackage := range map[string]string{
+		"clickhouse-server": "clickhouse-server", "mariadbd": "mariadb-server-core", "mariadb": "mariadb-client-core",
+		"nginx": "nginx", "redis-server": "redis-server",
+	} {
+		need.SystemProgram(need.Package, debianPackage, program)
+	}
+	suite.Main(m, 0)
+}
 
 func startGallery(ctx context.Context, progress io.Writer) (*engines.Nginx, error) {
 	server, err := os.ReadFile(kinds + "gallery/chart/files/site.conf")

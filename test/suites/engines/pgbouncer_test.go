@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/suites/engines"
 )
@@ -19,8 +20,7 @@ import (
 // connect to the database "closed".
 func startPgBouncer(t *testing.T, server *engines.PostgreSQL) string {
 	t.Helper()
-	program, err := debian.NeedProgram(t.Context(), os.Stderr, "pgbouncer", "pgbouncer")
-	require.NoError(t, err)
+	program := need.SystemProgram(t, "pgbouncer", "pgbouncer")
 	_, err = server.Query(t.Context(), `CREATE USER pooler PASSWORD 'pooler';
 GRANT SELECT ON pg_authid TO pooler;
 CREATE DATABASE closed;

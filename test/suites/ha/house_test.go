@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/suite"
@@ -18,7 +19,10 @@ import (
 )
 
 // Most of these tests wait: for elections, and for what comes again.
-func TestMain(m *testing.M) { suite.Main(m, 4) }
+func TestMain(m *testing.M) {
+	need.Tools(need.Package)
+	suite.Main(m, 4)
+}
 
 func TestMintlogWithTwoOfEachPartOnAClusterOfThree(t *testing.T) {
 	t.Parallel()

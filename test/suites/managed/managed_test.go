@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 )
@@ -34,7 +35,10 @@ var cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 	return sandbox.Start(ctx, sandbox.Options{Apiservers: 1, AuditPolicy: policy})
 })
 
-func TestMain(m *testing.M) { suite.Main(m, 0) }
+func TestMain(m *testing.M) {
+	need.Tools(need.Package)
+	suite.Main(m, 0)
+}
 
 // auditLines returns the whole lines that the audit log has now.
 func auditLines(t *testing.T) []string {

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/suite"
 )
@@ -23,6 +24,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
 		s, err := sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr})
 		if err != nil {

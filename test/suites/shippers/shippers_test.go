@@ -23,6 +23,7 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/wait"
@@ -32,6 +33,7 @@ import (
 var fluentBit, _ = exec.LookPath("fluent-bit")
 
 func TestMain(m *testing.M) {
+	need.Tools(need.Package)
 	if fluentBit == "" {
 		fmt.Println("NOT RUN: no fluent-bit in PATH, so only its configuration and record shapes are checked")
 	}

@@ -9,10 +9,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // TestWorkingWeekFitsOnOneScreen reads a real kube-apiserver's log of kubectl and Helm. See testdata/workdays.sh.
 func TestWorkingWeekFitsOnOneScreen(t *testing.T) {
+	need.Extended(t)
 	file, err := os.Open("testdata/workdays.log.gz")
 	require.NoError(t, err)
 	defer file.Close()

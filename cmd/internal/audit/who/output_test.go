@@ -19,6 +19,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 var firstRequest = time.Date(2020, 5, 4, 8, 0, 0, 0, time.UTC)
@@ -50,6 +51,7 @@ func readFromNewAddress(n int) event.Event {
 }
 
 func TestSecretAddresses(t *testing.T) {
+	need.Time(t)
 	search := func(t *testing.T, format string, count int) (output string, addresses []string, err error) {
 		var log, out strings.Builder
 		for n := range count {

@@ -17,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 type pipelineState string
@@ -120,7 +121,7 @@ func (m *concurrentMints) requestRows(t *testing.T) (rows []*Row) {
 func TestPairingOfSeveralSenders(t *testing.T) {
 	for _, state := range []pipelineState{allArchived, commitsTimeOut, inTransit, knownLoss, unnoticedLoss} {
 		t.Run(string(state), func(t *testing.T) {
-			for seed := range uint64(2000) {
+			for seed := range uint64(need.Rounds(100, 2000)) {
 				drawConcurrentMints(rand.New(rand.NewPCG(seed, 1)), state).check(t, state, seed)
 			}
 		})

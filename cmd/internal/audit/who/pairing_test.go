@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // A retriedMint is one user's series of requests, of which some were committed.
@@ -106,7 +107,7 @@ func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 
 // Each operation is Done exactly once, and a request that was not committed is neither Done nor, if it was, Failed.
 func TestPairingOfRetriedMints(t *testing.T) {
-	for seed := range uint64(10000) {
+	for seed := range uint64(need.Rounds(300, 10000)) {
 		m := drawRetriedMint(rand.New(rand.NewPCG(seed, 0)))
 		done, listing := 0, fmt.Sprint("seed ", seed, ", committed ", m.committed, ", missing ", m.missing, ", watermark ", seconds(m.watermark))
 		rows := m.rows(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -17,6 +18,7 @@ import (
 // test has nothing more to do.
 func onSmallDisk(t *testing.T) (directory string) {
 	t.Helper()
+	need.Mounts(t)
 	const variable = "MINTLOG_TEST_SMALL_DISK"
 	if directory = os.Getenv(variable); directory != "" {
 		require.NoError(t, syscall.Mount("none", directory, "tmpfs", 0, "size=16m"))

@@ -1,0 +1,12 @@
+package attribution
+
+import (
+	"testing"
+
+	"github.com/mintlog/mintlog/test/framework/need"
+)
+
+func TestMain(m *testing.M) {
+	need.Tools(need.Package)
+	m.Run()
+}
