@@ -8,7 +8,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    # The tests install the Debian packages they need when they run as root.
+    # .ci/run has the tests install the Debian packages that they need, which requires root.
     container:
       image: golang:1.26-bookworm
       options: --init --privileged # fault injection mounts small file systems to fill them
@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0 # the differential test builds the previous release
       - uses: actions/cache@v4
         with:
           path: |
@@ -25,4 +26,5 @@ jobs:
             bin/cache
           key: go-${{ hashFiles('**/go.sum') }}
           restore-keys: go-
+      - run: git config --global --add safe.directory "$PWD"
       - run: bash .ci/run

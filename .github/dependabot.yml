@@ -1,0 +1,23 @@
+version: 2
+updates:
+  # These modules share dependency versions, so that each package is compiled once. One group updates them together.
+  - package-ecosystem: gomod
+    directories: [/, /cmd/fluentbit, /test/tools/servers, /test/tools/cloudnative-pg]
+    schedule: {interval: weekly}
+    groups:
+      product: {patterns: ['*']}
+    ignore:
+      # A minor version of Kubernetes usually needs a newer Go, and new replace directives in test/tools/servers.
+      - dependency-name: k8s.io/*
+        update-types: ['version-update:semver-minor']
+  - package-ecosystem: gomod
+    directories: [/deploy/release, /deploy/dashboards/generator]
+    schedule: {interval: monthly}
+    groups:
+      build: {patterns: ['*']}
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: monthly}
+  - package-ecosystem: docker
+    directory: /
+    schedule: {interval: monthly}
