@@ -50,7 +50,7 @@ type flagGroup interface{ Bind(*pflag.FlagSet) }
 func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, error), groups ...flagGroup) *cobra.Command {
 	var level slog.Level
 	metrics, leader := ":9404", defaultLeaderFlags
-	c.Flags().TextVar(&level, "log-level", slog.LevelInfo, "debug, info, warn or error; passwords are never logged")
+	c.Flags().TextVar(&level, "log-level", slog.LevelInfo, "log `level`: debug, info, warn or error; passwords are never logged")
 	c.Flags().Var(cli.Text{Value: &metrics, Check: cli.IsAddress}, "metrics-address", "HTTP address for /metrics and /healthz; empty disables them")
 	for _, g := range groups {
 		g.Bind(c.Flags())
