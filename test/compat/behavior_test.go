@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/test/compat/behavior"
 	"github.com/mintlog/mintlog/test/compat/surface"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
@@ -60,15 +62,22 @@ func (s *shell) run(c behavior.Case) (int, string, string) {
 }
 
 func TestReleasedBehavior(t *testing.T) {
+	need.Sandbox(t)
 	t.Parallel()
 	type correction struct{ Run, Difference, Reason string }
 	corrections := parse[[]correction](t, readFile(t, "corrections.yaml"))
-	used := map[int]bool{}
+	used := make([]atomic.Bool, len(corrections))
+	t.Cleanup(func() {
+		for i, k := range corrections {
+			assert.True(t, used[i].Load(), "this correction excuses nothing: %+v", k)
+		}
+	})
 	programs, err := filepath.Abs(repository + "bin")
 	require.NoError(t, err)
 	for _, file := range surface.Files(t, behaviorFile) {
 		release := filepath.Base(filepath.Dir(file))
 		t.Run(release, func(t *testing.T) {
+			t.Parallel()
 			s := newShell(t, release, programs)
 			for _, c := range parse[[]behavior.Case](t, readFile(t, file)) { // no subtests: each depends on those before it
 				exit, stdout, stderr := s.run(c)
@@ -76,16 +85,14 @@ func TestReleasedBehavior(t *testing.T) {
 				assert.NoError(t, err, c.Run)
 				for _, d := range differences {
 					listed := slices.IndexFunc(corrections, func(k correction) bool { return k.Run == c.Run && k.Difference == d.String() && k.Reason != "" })
-					used[listed] = true
 					if listed < 0 {
 						t.Errorf("%s\n%s\nstandard error: %s", c.Run, d, stderr)
+						continue
 					}
+					used[listed].Store(true)
 				}
 			}
 		})
-	}
-	for i, k := range corrections {
-		assert.True(t, used[i], "this correction excuses nothing: %+v", k)
 	}
 }
 

@@ -54,6 +54,11 @@
 - {run: mintlog-audit exposure maria --log exposure.log --exit-code}
 - {run: mintlog-audit exposure tom --log exposure.log --exit-code}
 - {run: mintlog-audit exposure tom --log exposure.log --since 2026-12-01 --exit-code}
+- {run: mintlog-audit exposure maria --log routes.log -o json, output: json, key: name, varies: [notes, detail, remedy]}
+- {run: mintlog-audit exposure maria --log routes.log --until 2026-12-25T07:02:30Z -o json, output: json, key: name, varies: [notes, detail, remedy]}
+- {run: mintlog-audit exposure maria --log routes.log --strict}
+- {run: mintlog-audit exposure nobody --log routes.log --exit-code}
+- {run: mintlog-audit who secret/stripe-key -n shop --log routes.log --max-rows 2 -o json}
 - {run: mintlog-audit exposure maria}
 - {run: mintlog-audit exposure maria --log absent.log}
 - {run: mintlog exposure maria --log exposure.log --kubeconfig absent -o json, output: json, key: name, varies: [notes, coverage]}
@@ -69,6 +74,8 @@
 - {run: mintlog page --address nonsense}
 - {run: mintlog project}
 - {run: mintlog streams}
+- {run: mintlog stream-keys}
+- {run: mintlog stream-server}
 - {run: mintlog replay}
 
 # The archive.
@@ -85,9 +92,14 @@
 - {run: mintlog gaps -o json, output: json}
 - {run: mintlog gaps --open -o json, output: json}
 - {run: mintlog gaps, as: jane}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, until]}
 - {run: mintlog verify $SINCE --strict}
 - {run: mintlog verify $SINCE --cluster other}
+- run: >-
+    mintlog verify --export "${AUDIT_LOG%/*}/rows.jsonl" -o json
+    --public-key "$(kubectl get configmap mintlog-seals -n mintlog -o 'jsonpath={.data.public-keys}')"
+  output: json
+  varies: [message]
 - {run: mintlog who $SINCE --strict}
 
 # The credentials API.
@@ -120,7 +132,7 @@
 # The accepted loss is withdrawn, and accepted again.
 - {run: mintlog gaps accept}
 - {run: kubectl annotate -n mintlog configmap mintlog-seals credentials.cozystack.io/accepted-gaps-}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, until]}
 - {run: mintlog verify $SINCE --strict}
 - {run: mintlog gaps accept 000000000000 --reason lost}
 - run: mintlog gaps accept $(mintlog gaps -o json | sed -E 's/.*"id":"([^"]+)".*/\1/') --reason lost
@@ -138,11 +150,11 @@
     kubectl -s $MINTLOG_VICTORIALOGS create --raw '/insert/jsonline?_stream_fields=log_source,stage,verb' -f contradicting-row.json &&
     kubectl -s $MINTLOG_VICTORIALOGS get --raw /internal/force_flush
 - {run: mintlog who $SINCE postgres-orders.minted -o json, output: json}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message, acceptedAt]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, until, acceptedAt]}
 
 # An account that verify cannot check.
 - {run: kubectl annotate --overwrite secret postgres-orders.patched.account credentials.cozystack.io/ledger=broken}
-- {run: mintlog verify $SINCE -o json, output: json, varies: [message, acceptedAt]}
+- {run: mintlog verify $SINCE -o json, output: json, varies: [message, until, acceptedAt]}
 - {run: kubectl-credentials history postgres-orders.patched -o json, as: jane, output: json, varies: [resourceVersion, message]}
 
 # Administration.
@@ -174,6 +186,9 @@
 - run: kubectl get secret orders.blue.account orders.green.account -o 'jsonpath={.items[*].metadata.annotations.credentials\.cozystack\.io/origin}'
   output: text
 - {run: kubectl-credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders --settle 1ms --if-older 36500d}
+- {run: kubectl-credentials mint orders.green --unless-switched --yes}
+- {run: kubectl-credentials adopt cluster/orders}
+- {run: kubectl-credentials adopt cluster/absent --every 30d --dry-run}
 - {run: kubectl-credentials switch orders.blue --to-secret orders-db}
 - {run: kubectl-credentials revoke orders.green --if-older 36500d --yes}
 - {run: kubectl-credentials mint postgres-orders.unread, as: jane}

@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
@@ -121,6 +122,7 @@ func encode(t *testing.T, value any) []byte {
 
 // withBuckets serves a stopped installation's stream directory and calls use with each key-value bucket.
 func withBuckets(t *testing.T, directory string, use func(context.Context, jetstream.JetStream, jetstream.Stream)) {
+	need.Program(t, "nats-server")
 	store := filepath.Join(directory, stateDirectory, "stream")
 	server, err := natsserver.Run(t.Context(), "nats-server", store)
 	require.NoError(t, err)
@@ -138,13 +140,17 @@ func withBuckets(t *testing.T, directory string, use func(context.Context, jetst
 	require.NoError(t, errors.Join(server.Stop(), os.Remove(filepath.Join(store, "log")), os.Remove(filepath.Join(store, "server.conf"))))
 }
 
+func (i *installation) extract(fixture string) {
+	archive, err := zip.OpenReader(fixture)
+	require.NoError(i.t, err)
+	require.NoError(i.t, errors.Join(os.CopyFS(i.directory, archive), archive.Close()))
+}
+
 // unpack extracts a fixture. Two things are adjusted: the log's path in the checkpoint, and the age of the buckets' values,
 // which are stored again byte for byte so that the fixture does not expire after 400 days.
 func (i *installation) unpack(fixture string) {
 	t := i.t
-	archive, err := zip.OpenReader(fixture)
-	require.NoError(t, err)
-	require.NoError(t, errors.Join(os.CopyFS(i.directory, archive), archive.Close()))
+	i.extract(fixture)
 
 	checkpoint := i.path(stateDirectory + "/ingest.json")
 	text := readFile(t, checkpoint)

@@ -241,7 +241,7 @@ func (i *installation) write(name string, content []byte) {
 // savedObjects matches KIND/NAME.
 var savedObjects = regexp.MustCompile(`orders|^ConfigMap/mintlog-|^Role(Binding)?/mintlog-named|^Namespace/` + namedNamespace + `$`)
 
-func (i *installation) save(name string) {
+func (i *installation) saveObjectsAndRows() {
 	t := i.t
 	var objects []*unstructured.Unstructured
 	listed := i.kubectl(sandbox.ClusterAdmin, "get -A -o json --show-managed-fields namespaces,helmreleases,accountsets,deployments,secrets,roles,rolebindings,configmaps")
@@ -252,6 +252,11 @@ func (i *installation) save(name string) {
 	}
 	i.write(objectsFile, encode(t, objects))
 	i.write(rowsFile, []byte(victorialogs.Ask(t, i.VictoriaLogsURL(), "*")))
+}
+
+func (i *installation) save(name string) {
+	t := i.t
+	i.saveObjectsAndRows()
 	withBuckets(t, i.directory, func(ctx context.Context, js jetstream.JetStream, bucket jetstream.Stream) {
 		config := bucket.CachedInfo().Config
 		config.MaxAge = 0 // or the values would be gone before unpack could refresh them
@@ -261,8 +266,13 @@ func (i *installation) save(name string) {
 			i.write(gapsFile, gaps.Data)
 		}
 	})
-	require.NoError(t, os.MkdirAll(filepath.Join("testdata", name), 0o755))
-	file, err := os.Create(filepath.Join("testdata", name, "stored.zip"))
+	i.pack(filepath.Join("testdata", name, "stored.zip"))
+}
+
+func (i *installation) pack(fixture string) {
+	t := i.t
+	require.NoError(t, os.MkdirAll(filepath.Dir(fixture), 0o755))
+	file, err := os.Create(fixture)
 	require.NoError(t, err)
 	archive := zip.NewWriter(file)
 	require.NoError(t, errors.Join(archive.AddFS(os.DirFS(i.directory)), archive.Close(), file.Close()))

@@ -25,6 +25,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/metrictest"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/suite"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -35,14 +36,17 @@ const patience = 5 * time.Minute
 // pollInterval is for conditions that start a process.
 const pollInterval = time.Second
 
+// The tests mostly wait for the timers of the server.
+func TestMain(m *testing.M) { suite.Main(m, 6) }
+
 // The audit log and the stream no longer have most of a fixture's events, so the stored evidence is their only source.
 func TestStoredDataOpensWhole(t *testing.T) {
 	t.Parallel()
-	cluster := openForStoredData(t)
 	for _, fixture := range surface.Files(t, "stored.zip") {
 		release := filepath.Base(filepath.Dir(fixture))
 		t.Run(release, func(t *testing.T) {
-			i := newInstallation(t, cluster)
+			t.Parallel()
+			i := newInstallation(t, openForStoredData(t))
 			i.unpack(fixture)
 			i.restoreObjects()
 			archive := i.restoreArchive()

@@ -17,7 +17,11 @@ func TestReleasedCommandsAndFlagsAreAccepted(t *testing.T) {
 	// complaint is what a command says without a cluster, with the flag's value blanked out.
 	complaint := func(path []string, flag, value string) string {
 		arguments := []string{path[0], flag + "=" + value, "--kubeconfig=/no/such/file"}
-		if path[0] != "list" {
+		switch path[0] {
+		case "list":
+		case "adopt":
+			arguments = append(arguments, "cluster/orders", "--every=30d", "--dry-run")
+		default:
 			arguments = append(arguments, "postgres-orders.app")
 		}
 		var stderr strings.Builder
