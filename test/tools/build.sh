@@ -17,12 +17,29 @@ progress() { # what total
   if [ -t 2 ]; then end='\r' every=1; fi
   while read -r line; do
     case $line in
+      'go: downloading '*) continue ;;
       *' '*) printf '%s\n' "$line" >&2; continue ;; # an error
     esac
     n=$((n + 1))
     if [ "$priority" = 0 ] && [ $((SECONDS - said)) -ge $every ] && [ $SECONDS -ge 2 ]; then
       said=$SECONDS
       printf "%s: %d of %d packages, about %d min left   $end" "$1" "$n" "$2" $(((SECONDS * ($2 - n) / n + 59) / 60)) >&2
+    fi
+  done
+}
+
+# list is "go list" in a folder. It counts the modules that this downloads instead of naming them.
+list() { # folder argument...
+  { go -C "$1" list "${@:2}" 2>&1 >&3 | count_downloads >&2; } 3>&1
+}
+
+count_downloads() {
+  local n=0 line
+  while read -r line; do
+    if [[ $line != 'go: downloading '* ]]; then
+      printf '%s\n' "$line"
+    elif [ -t 1 ] && [ "$priority" = 0 ]; then
+      printf 'downloading Go modules: %d                                   \r' $((++n))
     fi
   done
 }
@@ -34,7 +51,7 @@ compile() { # what folder-of-module target ldflags package...
   local what=$1 folder=$2 target=$3 flags=$4
   shift 4
   local total
-  total=$(cd "$folder" && go list -deps -f '{{if .Stale}}x{{end}}' -tags remove_all_sd "$@" | grep -c x || true)
+  total=$(list "$folder" -deps -f '{{if .Stale}}x{{end}}' -tags remove_all_sd "$@" | grep -c x || true)
   if [ "$total" -gt 50 ]; then echo "building $what, once: $total packages" >&2; fi
   SECONDS=0
   # One single-threaded compiler per core is cheapest. Most finish below the memory limit, and so never collect garbage.
@@ -48,7 +65,7 @@ need() { # folder package...
   local folder=test/tools/$1 flags=-s path version name built missing=() files=() names=() versions=()
   shift
   local listed
-  listed=$(go -C "$folder" list -find -f '{{.ImportPath}} {{.Module.Version}}' "$@")
+  listed=$(list "$folder" -find -f '{{.ImportPath}} {{.Module.Version}}' "$@")
   while read -r path version; do
     name=${path%/v[0-9]} name=${name##*/}
     built=$name
@@ -77,7 +94,7 @@ programs=(./cmd/mintlog ./cmd/mintlog-audit ./cmd/kubectl-credentials)
 kubernetes=(kube-apiserver kubectl)
 level=${1:-all}
 case $level in
-  demo) programs+=(./test/demo) ;;
+  demo) programs=(./cmd/mintlog ./cmd/kubectl-credentials ./test/demo) ;;
   test) ;;
   sandbox | all) kubernetes+=(kube-controller-manager) ;;
   cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
@@ -87,7 +104,8 @@ esac
 need_storage() {
   need victorialogs tool
   case $level in
-    demo | test | sandbox) link_etcd || need servers go.etcd.io/etcd/server/v3 ;;
+    demo) [ -x bin/etcd ] || link_etcd || link_demo_etcd || need servers go.etcd.io/etcd/server/v3 ;;
+    test | sandbox) link_etcd || need servers go.etcd.io/etcd/server/v3 ;;
     *) need servers go.etcd.io/etcd/{server,etcdutl}/v3 ;; # a restore needs both at one version
   esac
 }
@@ -95,7 +113,7 @@ need_storage() {
 # Downloads overlap with the standard library. VictoriaLogs and etcd build at a lower priority, to fill idle cores.
 link_kubernetes "${kubernetes[@]}" &
 prebuilt=$!
-go list -deps "${programs[@]}" >/dev/null &
+list . -deps "${programs[@]}" >/dev/null &
 compile "the standard library" . /dev/null -s net/http
 wait $!
 priority=10 need_storage &

@@ -61,8 +61,11 @@ link_kubernetes() { # name...
   done
 }
 
-# conda-forge has etcd 3.4.16 only, which lacks the progress notifications that kube-apiserver's watch cache relies on.
 link_etcd() { link_installed etcd 3 5; }
+
+# conda-forge has etcd 3.4.16 only. It lacks the progress notifications that the tests' waits for kube-apiserver's watch cache
+# rely on, so every other target replaces this link.
+link_demo_etcd() { link_conda etcd etcd etcd 3.4; }
 
 link_helm() { # name major
   local minor=2
