@@ -11,6 +11,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -76,6 +77,7 @@ func TestTheEvidenceThatGrewWithTheLedgerFoldsToWhatAllEventsFoldTo(t *testing.T
 }
 
 func TestAFloodDisplacesNoEvidence(t *testing.T) {
+	need.Time(t)
 	a := account("jane", "olga")
 	events := []event.Event{request(1, "jane", answered(503)), request(9, "jane"), write(3, "ivan")}
 	for n := range 3000 {

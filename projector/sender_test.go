@@ -19,6 +19,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // sentFrom gives a request the credential and the address of its user, who may impersonate another.
@@ -68,7 +69,7 @@ func finalHistory(t *testing.T, a Account, events ...event.Event) history.Histor
 // Any event may be late or lost, so no version of the history may have a wrong sender. With all events it has a name.
 func TestRequestsWithOneAuditID(t *testing.T) {
 	senders := [][2]string{{"jane", ""}, {"root", "jane"}, {"ivan", "jane"}, {"olga", ""}}
-	for seed := range uint64(1000) {
+	for seed := range uint64(need.Rounds(100, 1000)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		draw := func(n int, among [][2]string, codes ...int) event.Event {
 			sender := among[random.IntN(len(among))]

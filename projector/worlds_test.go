@@ -10,6 +10,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -100,7 +101,7 @@ func randomly(r *rand.Rand, e *event.Event) {
 
 // inRandomWorlds calls check with many worlds, each from a seed of its own that is named when it fails.
 func inRandomWorlds(t *testing.T, check func(t *testing.T, r *rand.Rand, w world)) {
-	for seed := range uint64(400) {
+	for seed := range uint64(need.Rounds(25, 400)) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		w := randomWorld(r)
 		if !t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { check(t, r, w) }) {
@@ -118,6 +119,7 @@ func shuffled(r *rand.Rand, events []event.Event) []event.Event {
 }
 
 func TestRandomWorldsHoldEveryKindOfHistory(t *testing.T) {
+	need.Time(t)
 	seen := make(map[any]int)
 	inRandomWorlds(t, func(t *testing.T, r *rand.Rand, w world) {
 		h := Fold(w.account, w.events, own)

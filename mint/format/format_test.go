@@ -141,6 +141,7 @@ func TestAPR1IsWhatOpensslComputesWithTheSameSalt(t *testing.T) {
 }
 
 func TestASaltIsDrawnForEveryPassword(t *testing.T) {
+	need.Time(t)
 	for _, name := range []string{"apr1", "bcrypt", "scram-sha-256"} {
 		forms := stored(t, name, slices.Repeat([]string{"the same"}, 20))
 		slices.Sort(forms)

@@ -25,6 +25,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 const (
@@ -243,6 +245,7 @@ func TestABodyThatComesDropByDropIsNotWaitedFor(t *testing.T) {
 }
 
 func TestAConnectionOutlivesTheDeadlinesOfItsBodies(t *testing.T) {
+	need.Time(t)
 	const timeout = 2 * time.Second
 	var bodies []string
 	next := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -18,6 +18,7 @@ import (
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // abortedRival returns the events of another request with the same audit ID, whose response says nothing.
@@ -54,7 +55,7 @@ func (w *world) project(events []event.Event) {
 func TestPartlyLostRequests(t *testing.T) {
 	t.Run("leave an honest history unaccused", func(t *testing.T) {
 		senders := [][2]string{{"root", "jane"}, {"ivan", "jane"}, {"ivan", ""}, {"jane", ""}, {"jane", "ivan"}}
-		for seed := range uint64(700) {
+		for seed := range uint64(need.Rounds(50, 700)) {
 			random, w := rand.New(rand.NewPCG(seed, 0)), newWorld(t)
 			var events []event.Event
 			for i := range 1 + random.IntN(4) {

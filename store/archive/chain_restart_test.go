@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // trickyText is dense in what ends a JSON string or looks like a row's identity.
@@ -55,7 +56,7 @@ func generatedBatch(t *testing.T, random *rand.Rand) [][]byte {
 func TestGeneratedBatches(t *testing.T) {
 	t.Parallel()
 	t.Run("each line has the identity that a JSON decoder finds", func(t *testing.T) {
-		for seed := range uint64(40) {
+		for seed := range uint64(need.Rounds(4, 40)) {
 			lines := generatedBatch(t, rand.New(rand.NewPCG(seed, 0)))
 			scanned, err := decompress(compress(lines))
 			require.NoError(t, err, "seed %d", seed)

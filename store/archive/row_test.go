@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // hostile are values that a client can put into the fields it chooses, and names that an identity provider may give.
@@ -75,7 +76,7 @@ func readBack(t testing.TB, line []byte) event.Event {
 
 func TestEveryEventKeepsItsIdentityAndWhatItSaysThroughARow(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 5000 {
+	for range need.Rounds(200, 5000) {
 		e := anyEvent(r)
 		_, line, err := encode(DefaultCluster, &e)
 		require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
@@ -35,6 +36,7 @@ func TestTwoEventsOfOneAuditIDAreBothStored(t *testing.T) {
 }
 
 func TestAFullStreamRefusesWithErrFullKeepsWhatItHasAndTakesMoreOnceThereIsRoom(t *testing.T) {
+	need.Time(t)
 	t.Parallel()
 	o := testOptions(t)
 	o.MaxBytes = 20_000

@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -232,6 +233,7 @@ func receive(t testing.TB, got <-chan *Message) *Message {
 }
 
 func TestConsumptionResumesAfterItsConsumerWasDeleted(t *testing.T) {
+	need.Time(t)
 	t.Parallel()
 	s := open(t, testOptions(t))
 	got := consumeAll(t, s, ProjectorEvents)
@@ -247,6 +249,7 @@ func TestConsumptionResumesAfterItsConsumerWasDeleted(t *testing.T) {
 }
 
 func TestPublishingAndConsumptionResumeAfterTheirStreamWasDeleted(t *testing.T) {
+	need.Time(t)
 	t.Parallel()
 	s := open(t, testOptions(t))
 	got := consumeAll(t, s, ProjectorEvents)

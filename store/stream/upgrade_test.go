@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/natsserver"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -112,6 +113,7 @@ func TestComponentWithoutPermissionStopsTryingToManageStreams(t *testing.T) {
 }
 
 func TestDeletedConsumerRecordsAGap(t *testing.T) {
+	need.Time(t)
 	t.Parallel()
 	for consumer, source := range lostConsumerSources {
 		for _, restarted := range []bool{false, true} {

@@ -21,7 +21,7 @@ import (
 func startPgBouncer(t *testing.T, server *engines.PostgreSQL) string {
 	t.Helper()
 	program := need.SystemProgram(t, "pgbouncer", "pgbouncer")
-	_, err = server.Query(t.Context(), `CREATE USER pooler PASSWORD 'pooler';
+	_, err := server.Query(t.Context(), `CREATE USER pooler PASSWORD 'pooler';
 GRANT SELECT ON pg_authid TO pooler;
 CREATE DATABASE closed;
 REVOKE CONNECT ON DATABASE closed FROM PUBLIC;`)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -69,6 +70,7 @@ func TestAServerThatEndsBeforeItIsReadyShowsTheEndOfItsLog(t *testing.T) {
 }
 
 func TestAServerThatDoesNotGetReadyIsKilledAndSaysWhy(t *testing.T) {
+	need.Time(t)
 	_, err := start(t, "echo pid $$; exec sleep 1000", process.Options{Ready: never, ReadyWithin: 5 * time.Second})
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 	require.ErrorContains(t, err, "not yet")
