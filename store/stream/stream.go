@@ -56,11 +56,18 @@ type Options struct {
 	Domain string
 	// CAFile has the only CAs that are trusted for an external server. It is read at each connection attempt.
 	CAFile string
+	// Connector replaces CredentialsFile and NKeyFile, for a key that is in no file.
+	Connector Connector
 	// Listener lets other processes use the embedded server; nil: it opens no port.
 	Listener *Listener
 
 	Log        *slog.Logger          // nil: slog.Default()
 	Registerer prometheus.Registerer // nil: metrics are not registered
+}
+
+// A Connector sets the nkey for an external server, and may change how the client reaches that server.
+type Connector interface {
+	Configure(*nats.Options) error
 }
 
 // A Stream publishes and consumes events. Its methods may be called concurrently.
@@ -170,6 +177,8 @@ func (s *Stream) connect() error {
 		}
 		s.embedded = e
 		options = append(options, nats.InProcessServer(e), e.login)
+	} else if s.options.Connector != nil {
+		options = append(options, s.options.Connector.Configure, ownInbox)
 	} else if s.options.CredentialsFile != "" {
 		options = append(options, nats.UserCredentials(s.options.CredentialsFile))
 	} else if s.options.NKeyFile != "" {

@@ -50,11 +50,13 @@ func doctorCommand() *cobra.Command {
 OK, WARN or FAIL and suggests a fix, or SKIPPED if it does not apply (in JSON,
 "skipped": true with the verdict OK). doctor changes nothing, but its dry-run mint
 appears in the audit log. Of Secrets it reads only metadata, except for the mint
-server's TLS Secret.
+server's TLS Secret and, with --nats auto, its own key for the stream.
 
-It exits with status 1 if any check fails. With --victorialogs, and --nats in
-mode parts, it identifies the component at which audit events stop.`,
-		Example: `  mintlog doctor --victorialogs http://victoria-logs:9428
+It exits with status 1 if any check fails. Without --victorialogs, it reaches the
+installation's VictoriaLogs through kube-apiserver. With --nats in mode parts, it
+identifies the component at which audit events stop.`,
+		Example: `  mintlog doctor
+  mintlog doctor --nats auto
   mintlog doctor --victorialogs http://victoria-logs:9428 --nats nats://nats:4222 -o json`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
@@ -63,6 +65,7 @@ mode parts, it identifies the component at which audit events stop.`,
 	f.archive.Bind(flags)
 	f.archive.BindInsert(flags)
 	f.stream.Bind(flags)
+	f.stream.AllowAuto(flags, "doctor")
 	cli.BindOutput(flags, &f.output)
 	flags.Var(cli.Text{Value: &f.credential, Check: isCredential}, "credential", "NAMESPACE/RELEASE.ACCOUNT to use for the dry-run mint (default: any existing credential)")
 	flags.StringArrayVar(&f.apiServers, "apiserver", nil, "URL of a kube-apiserver, such as https://10.0.0.11:6443; repeat it to test each one (default: the endpoints of the kubernetes Service)")
@@ -86,7 +89,7 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 	defer cancel()
 	p := connect.NewSession(slog.LevelError) // what becomes of the connection stands in the check's own words
 	defer func() { err = errors.Join(err, p.Close()) }()
-	o, err := f.options(ctx, p)
+	o, err := f.options(ctx, p, c.ErrOrStderr())
 	if err != nil {
 		return err
 	}
@@ -113,7 +116,7 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 }
 
 // options are what the flags say, and what the installation says of itself.
-func (f *doctorFlags) options(ctx context.Context, p connect.Session) (o doctor.Options, err error) {
+func (f *doctorFlags) options(ctx context.Context, p connect.Session, notes io.Writer) (o doctor.Options, err error) {
 	for _, one := range f.apiServers {
 		if u, err := url.Parse(one); err != nil || u.Host == "" || u.Scheme != "https" {
 			return o, errors.New("--apiserver must be a URL such as https://10.0.0.11:6443")
@@ -143,6 +146,12 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session) (o doctor.
 	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
 	o.FrontProxyNames = strings.FieldsFunc(mintlog.Told["--front-proxy-names"], func(r rune) bool { return r == ',' })
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
+	if err := f.stream.Discover(ctx, mintlog); err != nil {
+		return o, err
+	}
+	if err := f.archive.Discover(ctx, mintlog); err != nil {
+		fmt.Fprintln(notes, "The archive is not checked:", cli.ErrorText(err))
+	}
 	o.HasInsertURL = f.archive.Access.InsertURL != ""
 	if f.archive.URL != "" {
 		if o.Archive, err = f.archive.OpenOf(mintlog); err != nil {

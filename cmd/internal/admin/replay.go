@@ -21,6 +21,7 @@ import (
 
 // replayFlags say what is replayed, whence and whereto.
 type replayFlags struct {
+	kubernetes    connect.ClusterFlags
 	where         connect.StreamFlags
 	from          connect.ArchiveFlags
 	keys          connect.KeyFlags
@@ -47,13 +48,16 @@ the outcome for each open gap.
 If an external stream is full, replay waits. With --state, stop "mintlog all"
 first; if that stream fills up, replay stops and prints how to continue. The
 exit status is 1 if any event in the range was not replayed.`,
-		Example: `  mintlog replay --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --since 30d
+		Example: `  mintlog replay --nats auto --since 30d
+  mintlog replay --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --since 30d
   mintlog replay --state /var/lib/mintlog --since 2026-03-01T10:00:00Z --until 2026-03-01T14:00:00Z`,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr()) },
 	}
 	flags := c.Flags()
 	f.where.Bind(flags)
 	f.where.BindState(flags)
+	f.where.AllowAuto(flags, "replay")
+	f.kubernetes.BindPerson(flags)
 	f.from.Bind(flags)
 	cli.BindRange(flags, &f.since, &f.until)
 	flags.Var(&f.keys.Public, "public-key", "public signing keys; if given, unsigned rows that contradict signed ones are skipped")
@@ -71,7 +75,7 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 	r.Query.Namespace = f.deprecated.namespace
 	named := f.from.Flags.Changed("cluster") && f.from.Cluster != ""
 	f.from.Cluster = cmp.Or(f.from.Cluster, archive.DefaultCluster)
-	archived, err := f.from.Open()
+	archived, err := f.openArchive(ctx)
 	if err := errors.Join(err, f.where.Validate()); err != nil {
 		return err
 	}
@@ -97,6 +101,22 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 		printReplay(out, r.Query, result)
 	}
 	return err
+}
+
+// openArchive consults the cluster only for --nats auto. Any other stream may belong to another installation than the
+// kubeconfig's, and must not get its events.
+func (f *replayFlags) openArchive(ctx context.Context) (*archive.Archive, error) {
+	if !f.where.IsAuto() {
+		return f.from.Open()
+	}
+	mintlog, err := f.kubernetes.FindInstallation(ctx, "replay")
+	if err != nil {
+		return nil, err
+	}
+	if err := f.where.Discover(ctx, mintlog); err != nil {
+		return nil, err
+	}
+	return f.from.DiscoverAndOpen(ctx, mintlog)
 }
 
 // streamsPatience is how long replay waits for missing streams. It creates them itself if no manager has done so after

@@ -18,14 +18,14 @@ type Cluster interface {
 	Validate() error
 	// Find comes before the calls below. With an error, it returns the default settings.
 	Find(context.Context) (Settings, error)
-	// Archive opens VictoriaLogs, or returns ErrNoArchive.
-	Archive() (Source, error)
+	// Archive opens VictoriaLogs, or returns ErrNoArchive with the reason.
+	Archive(context.Context) (Source, error)
 	// ReadSeals gives the archive the installation's current keys and gaps. After a failure it keeps the earlier ones.
 	ReadSeals(context.Context) error
 	View() (View, error)
 }
 
-// ErrNoArchive means that no flag names VictoriaLogs.
+// ErrNoArchive means that no flag names VictoriaLogs, and that the installation's cannot be reached.
 var ErrNoArchive = errors.New("neither --log nor --victorialogs is set")
 
 // Settings are those of an installation.

@@ -66,8 +66,9 @@ func (c *Cluster) Installation(ctx context.Context) (*Installation, error) {
 func (i *Installation) Forward() string {
 	namespace, service, port := "NAMESPACE", "SERVICE", "9428"
 	if u, err := url.Parse(i.Told["--victorialogs"]); err == nil && u.Host != "" {
-		parts := append(strings.Split(u.Hostname(), "."), i.Namespace)
-		service, namespace, port = parts[0], parts[1], cmp.Or(u.Port(), port)
+		if name, ok := parseServiceName(u.Hostname(), i.Namespace); ok {
+			service, namespace, port = name.service, name.namespace, cmp.Or(u.Port(), port)
+		}
 	}
 	return fmt.Sprintf("kubectl port-forward -n %s service/%s 9428:%s", namespace, service, port)
 }

@@ -20,6 +20,8 @@ import (
 // NATSFlags say where an external stream is, and as whom to use it.
 type NATSFlags struct {
 	URL, credentials, nkey, domain, caFile string
+	autoSecret                             string           // empty unless --nats may be "auto"
+	connector                              stream.Connector // nil unless Discover has found the URL
 
 	replicas                uint
 	maxBytes, evidenceBytes uint64
@@ -48,7 +50,8 @@ func (f *NATSFlags) bindLimits(flags *pflag.FlagSet) {
 func (f *NATSFlags) Validate() error {
 	for one := range strings.SplitSeq(f.URL, ",") {
 		u, err := url.Parse(strings.TrimSpace(one))
-		if f.URL != "" && (err != nil || u.Host == "" || !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme)) {
+		isURL := err == nil && u.Host != "" && slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme)
+		if f.URL != "" && !f.IsAuto() && !isURL {
 			return errors.New("--nats: must be a URL such as nats://nats:4222, or a comma-separated list of URLs")
 		}
 	}
@@ -64,7 +67,7 @@ func (f *NATSFlags) Validate() error {
 func (f *NATSFlags) Options() stream.Options {
 	return stream.Options{
 		URL: f.URL, CredentialsFile: f.credentials, NKeyFile: f.nkey, CAFile: f.caFile, Domain: f.domain, Existing: f.Deprecated.existing,
-		Replicas: int(f.replicas), MaxBytes: int64(f.maxBytes), EvidenceBytes: int64(f.evidenceBytes),
+		Replicas: int(f.replicas), MaxBytes: int64(f.maxBytes), EvidenceBytes: int64(f.evidenceBytes), Connector: f.connector,
 	}
 }
 

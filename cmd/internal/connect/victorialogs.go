@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"os"
 	"strings"
@@ -19,6 +20,7 @@ type ArchiveFlags struct {
 	URL, Cluster, tenant string
 	Access               archive.Access
 	Flags                *pflag.FlagSet
+	client               *http.Client // nil unless Discover has found the URL
 }
 
 func (f *ArchiveFlags) Bind(flags *pflag.FlagSet) {
@@ -68,7 +70,7 @@ func (f *ArchiveFlags) Open() (*archive.Archive, error) {
 		return nil, errors.New("--victorialogs is required")
 	}
 	f.Access.Tenant, _ = archive.ParseTenant(f.tenant) // Validate reports the error
-	return archive.New(f.URL, f.Cluster, nil).WithAccess(f.Access), f.Validate()
+	return archive.New(f.URL, f.Cluster, f.client).WithAccess(f.Access), f.Validate()
 }
 
 // OpenOf is the archive of an installation, whose chart sets the cluster name and the tenant.

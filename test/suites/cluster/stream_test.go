@@ -22,10 +22,9 @@ func (i *installation) installWithBuiltInStream(t *testing.T) {
 	i.step(t, "install", func(t *testing.T) {
 		i.follow(t, "guides/install.md", "Install")
 		i.declareAccountSet(t)
-		i.follow(t, "guides/install.md", "Connect to the stream")
-		i.doctorFlags = " --nats tls://localhost:4222 --nats-nkey-file ~/nkey --nats-ca-file ~/ca.crt"
+		i.doctorFlags = " --nats auto"
 	})
-	i.doctorFlags = "" // the port forward ends with the pod
+	i.doctorFlags = "" // later steps may remove the built-in stream
 }
 
 func TestBuiltInStreamOutages(t *testing.T) {
@@ -101,8 +100,7 @@ func TestBuiltInStreamRecovery(t *testing.T) {
 		i.Volume(t, "replacement")
 		i.do(t, "kubectl delete pvc/state-mintlog-0 pod/mintlog-0 --namespace mintlog --timeout 2m")
 		i.awaitAPI(t)
-		i.do(t, strings.NewReplacer("stream-doctor", "stream-replay", " 4222 ", " 4223:4222 ").Replace(i.commands(t, "guides/install.md", "Connect to the stream")))
-		i.Eventually(t, "mintlog replay --since 1h --nats tls://localhost:4223 --nats-nkey-file ~/nkey --nats-ca-file ~/ca.crt"+i.archiveFlag(t)+" | grep 'replayed [1-9]'")
+		i.Eventually(t, "mintlog replay --since 1h --nats auto | grep 'replayed [1-9]'")
 	})
 }
 

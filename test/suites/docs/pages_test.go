@@ -32,7 +32,6 @@ func quickstart(t *testing.T) {
 			"kind delete":             nil,
 			"make build release":      func() { packChart(t) },
 			"kubectl wait apiservice": func() { startPod(t) }, // there is no kubelet
-			"kubectl port-forward":    nil,                    // the sandbox's VictoriaLogs
 		})
 		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantRootNamespace, sandbox.TenantAcme, sandbox.TenantBeta)
 		require.NoError(t, err, out)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -173,8 +174,8 @@ Covered`, out)
 // A probedCluster has a complete archive without requests, whose watermark is half a minute old.
 type probedCluster struct{ fixedView }
 
-func (probedCluster) Archive() (audit.Source, error)  { return probedArchive{}, nil }
-func (probedCluster) ReadSeals(context.Context) error { return nil }
+func (probedCluster) Archive(context.Context) (audit.Source, error) { return probedArchive{}, nil }
+func (probedCluster) ReadSeals(context.Context) error               { return nil }
 
 type probedArchive struct{ audit.Source }
 

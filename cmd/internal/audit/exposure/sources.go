@@ -114,7 +114,7 @@ func (s *Search) readCluster(ctx context.Context, cluster audit.Cluster) error {
 }
 
 func (s *Search) readArchive(ctx context.Context, cluster audit.Cluster) error {
-	archive, err := cluster.Archive()
+	archive, err := cluster.Archive(ctx)
 	if err != nil {
 		return err
 	}

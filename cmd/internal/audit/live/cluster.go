@@ -4,6 +4,7 @@ package live
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -70,9 +71,9 @@ func SettingsOf(mintlog *connect.Installation) audit.Settings {
 	return settings
 }
 
-func (c *Cluster) Archive() (audit.Source, error) {
-	if c.archive.URL == "" {
-		return nil, audit.ErrNoArchive
+func (c *Cluster) Archive(ctx context.Context) (audit.Source, error) {
+	if err := c.archive.Discover(ctx, c.mintlog); err != nil {
+		return nil, fmt.Errorf("%w: %w", audit.ErrNoArchive, err)
 	}
 	archived, err := c.archive.OpenOf(c.mintlog)
 	return &Source{Archive: archived, Record: &c.record, Deadline: c.deadline}, err

@@ -112,7 +112,7 @@ func (f *Flags) Cluster(ctx context.Context, mintlog *connect.Installation, prog
 	if len(o.OwnUsers) == 0 {
 		o.OwnUsers = connect.OwnUsers(settings.Namespace)
 	}
-	if o.Archive, err = f.Archive.OpenOf(mintlog); err != nil {
+	if o.Archive, err = f.Archive.DiscoverAndOpen(ctx, mintlog); err != nil {
 		return nil, err
 	}
 	if o.Record, err = f.Keys.Load(ctx, mintlog); err != nil {

@@ -27,10 +27,10 @@ func (s *Search) open(ctx context.Context) error {
 // connect opens the archive and reads the installation's settings, keys and gaps. Kubernetes is optional.
 func (s *Search) connect(ctx context.Context) (err error) {
 	settings, unreachable := s.cluster.Find(ctx)
-	s.Source, err = s.cluster.Archive()
+	s.Source, err = s.cluster.Archive(ctx)
 	if errors.Is(err, audit.ErrNoArchive) {
-		return fmt.Errorf("--victorialogs or --log is required. To reach VictoriaLogs from this machine:\n  %s &\n  export MINTLOG_VICTORIALOGS=http://127.0.0.1:9428",
-			settings.PortForward)
+		return fmt.Errorf("%w\n--victorialogs or --log is required. To reach VictoriaLogs from this machine:\n  %s &\n  export MINTLOG_VICTORIALOGS=http://127.0.0.1:9428",
+			cmp.Or(unreachable, err), settings.PortForward)
 	}
 	if audit.IsForbidden(unreachable) { // a tenant may still read credentials
 		unreachable = nil
