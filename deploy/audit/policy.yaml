@@ -1,8 +1,10 @@
 # The events that mintlog needs. The first matching rule wins, and the last rule discards everything else. If the cluster
-# already has an audit policy, put the other rules before its rules instead of replacing it.
+# already has an audit policy, merge the two parts into it, without that last rule.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 rules:
+  # PART 1 goes before your rules. It also keeps passwords and tokens out of the log.
+
   # Password requests. RequestReceived is the only trace of a request during which kube-apiserver crashes.
   - level: Metadata
     verbs: ["create"]
@@ -13,6 +15,15 @@ rules:
     omitStages: ["RequestReceived"]
     resources:
       - {group: credentials.cozystack.io}
+  # Access to Secrets. Never use Request or higher, which would log their contents.
+  - level: Metadata
+    omitStages: ["RequestReceived"]
+    resources:
+      - {group: "", resources: ["secrets", "serviceaccounts/token"]}
+
+  # PART 2 goes after your rules at the levels Request and RequestResponse, and before a final None. Any earlier, it would
+  # remove the request bodies that tools such as Falco need.
+
   # Changes to API routing, admission and permissions.
   - level: Metadata
     omitStages: ["RequestReceived"]
@@ -21,11 +32,6 @@ rules:
       - {group: apiregistration.k8s.io, resources: ["apiservices"]}
       - {group: admissionregistration.k8s.io}
       - {group: rbac.authorization.k8s.io}
-  # Access to Secrets. Never use Request or higher, which would log their contents.
-  - level: Metadata
-    omitStages: ["RequestReceived"]
-    resources:
-      - {group: "", resources: ["secrets", "serviceaccounts/token"]}
   # Changes to mintlog's records, including break-glass writes.
   - level: Metadata
     omitStages: ["RequestReceived"]

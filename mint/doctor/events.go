@@ -249,7 +249,7 @@ func judgeEvents(f eventFacts) []Finding {
 
 func (f eventFacts) judgeArrival(place string, a arrival, mend, unasked string) Finding {
 	waited := f.waited.Round(time.Second)
-	const policy = "use deploy/audit/policy.yaml as kube-apiserver's --audit-policy-file, or put its rules first in yours"
+	const policy = "use deploy/audit/policy.yaml as kube-apiserver's --audit-policy-file, or merge its two parts into yours"
 	switch {
 	case a.complete():
 		return good("both its audit events arrived in %s, the last after %s", place, a.after.Round(10*time.Millisecond))

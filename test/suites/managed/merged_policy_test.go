@@ -1,0 +1,56 @@
+package managed
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
+
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+// The existing rule stands for a threat detector's, which needs request bodies.
+func TestMergedAuditPolicy(t *testing.T) {
+	const existing = `  - level: RequestResponse
+    resources: [{group: rbac.authorization.k8s.io}, {group: apps}, {group: "", resources: [pods, secrets]}]
+`
+	const secondPart = "  # PART 2"
+	shipped, err := os.ReadFile("../../../deploy/audit/policy.yaml")
+	require.NoError(t, err)
+	merged := strings.Replace(string(shipped), secondPart, existing+secondPart, 1)
+	s := sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true, AuditPolicy: merged})
+
+	for _, c := range []struct {
+		resource, command string
+		level             auditv1.Level
+	}{
+		{"clusterrolebindings", "create clusterrolebinding merged --clusterrole=view --user=nobody", auditv1.LevelRequestResponse},
+		{"pods", `run merged --image=app --overrides={"spec":{"serviceAccountName":"tenant-acme"}}`, auditv1.LevelRequestResponse},
+		{"deployments", "create deployment merged --image=app", auditv1.LevelRequestResponse},
+		{"secrets", "create secret generic merged", auditv1.LevelMetadata},
+		{"jobs", "create job merged --image=app", auditv1.LevelMetadata},
+	} {
+		t.Run(c.resource, func(t *testing.T) {
+			_, err := s.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", strings.Fields(c.command+" -n "+sandbox.TenantAcme)...)
+			require.NoError(t, err)
+			var level auditv1.Level
+			wait.True(t, func() bool {
+				log, err := os.ReadFile(s.AuditLog(0))
+				require.NoError(t, err)
+				for line := range bytes.Lines(log) {
+					var e auditv1.Event
+					if json.Unmarshal(line, &e) == nil && e.ObjectRef.Resource == c.resource && e.ObjectRef.Name == "merged" {
+						level = e.Level
+					}
+				}
+				return level != ""
+			})
+			require.Equal(t, c.level, level)
+		})
+	}
+}
