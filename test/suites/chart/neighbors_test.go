@@ -1,0 +1,50 @@
+package chart
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+func TestInstallThroughFlux(t *testing.T) {
+	s := sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true})
+	kubectl := func(line string) string {
+		out, err := s.Output(t.Context(), admin, "kubectl", strings.Fields(line+" -n "+sandbox.Namespace)...)
+		require.NoError(t, err)
+		return out
+	}
+	kubectl("delete crds --all")
+	require.NoError(t, s.StartFlux(t.Context(), ""))
+	require.NoError(t, s.LayChart(t.Context(), "mintlog", chartFolder(), "1.0.0"))
+
+	guide, err := os.ReadFile(filepath.Join(s.Root(), "docs", "guides", "install-with-gitops.md"))
+	require.NoError(t, err)
+	var release map[string]any
+	require.NoError(t, yaml.Unmarshal(regexp.MustCompile("apiVersion: helm.toolkit.fluxcd.io[^`]*").Find(guide), &release))
+	// The sandbox has no source-controller to fetch the chart, and no kubelet to make its pods ready.
+	spec := release["spec"].(map[string]any)
+	delete(spec, "chart")
+	spec["chartRef"] = map[string]any{"kind": "ExternalArtifact", "name": "mintlog", "namespace": "cozy-system"}
+	spec["install"] = map[string]any{"disableWait": true}
+	require.NoError(t, unstructured.SetNestedField(spec, true, "values", "definitions", "mariadb"))
+	_, err = s.Apply(t.Context(), sandbox.Namespace, release)
+	require.NoError(t, err)
+
+	var released string
+	wait.True(t, func() bool {
+		released = kubectl(`get helmrelease mintlog -o jsonpath={.status.conditions[?(@.type=="Released")]}`)
+		return released != ""
+	})
+	require.Contains(t, released, "InstallSucceeded")
+	assert.Contains(t, kubectl("get applicationdefinitions -o name"), "mariadb")
+}
