@@ -48,3 +48,9 @@ func TestInstallThroughFlux(t *testing.T) {
 	require.Contains(t, released, "InstallSucceeded")
 	assert.Contains(t, kubectl("get applicationdefinitions -o name"), "mariadb")
 }
+
+func TestCertManagerCAKeepsItsKey(t *testing.T) {
+	_, ca, _ := strings.Cut(string(render(t, "--set", "tls.source=certManager")), "isCA: true")
+	ca, _, _ = strings.Cut(ca, "\n---")
+	assert.Contains(t, ca, "rotationPolicy: Never")
+}

@@ -25,8 +25,9 @@ spec:
   isCA: true
   commonName: mintlog
   secretName: mintlog-ca
-  duration: 43800h
-  privateKey: {algorithm: ECDSA, size: 256}
+  duration: 175200h
+  # kube-apiserver and the log shippers hold copies of this CA, which a new key would invalidate.
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
   issuerRef: {name: mintlog-self-signed, kind: Issuer, group: cert-manager.io}
 ---
 apiVersion: cert-manager.io/v1
