@@ -54,3 +54,10 @@ func TestCertManagerCAKeepsItsKey(t *testing.T) {
 	ca, _, _ = strings.Cut(ca, "\n---")
 	assert.Contains(t, ca, "rotationPolicy: Never")
 }
+
+func TestStreamPortForServiceMeshes(t *testing.T) {
+	rendered := string(render(t, "--set", "mode=parts,podAnnotations.team=platform"))
+	assert.Contains(t, rendered, "appProtocol: tcp")
+	assert.Equal(t, 2, strings.Count(rendered, "config.linkerd.io/opaque-ports"), "on the stream's Service and pod only")
+	assert.Contains(t, rendered, `{"config.linkerd.io/opaque-ports":"4222","team":"platform"}`)
+}

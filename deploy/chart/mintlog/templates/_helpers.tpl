@@ -74,7 +74,11 @@ affinity: {{ toJson . }}
 {{- define "mintlog.podMetadata" -}}
 labels:
   {{- merge (include "mintlog.labels" . | fromYaml) (.root.Values.podLabels | default dict) | toYaml | nindent 2 }}
-{{- with .root.Values.podAnnotations }}
+{{- $annotations := deepCopy (.root.Values.podAnnotations | default dict) }}
+{{- if and (eq .part "all") (include "mintlog.hasBuiltInStream" .root) }}
+{{- $annotations = merge $annotations (dict "config.linkerd.io/opaque-ports" "4222") }}
+{{- end }}
+{{- with $annotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end -}}

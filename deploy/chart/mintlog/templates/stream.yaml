@@ -7,9 +7,11 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "mintlog.labels" (dict "root" . "part" "stream") | nindent 4 }}
+  # A NATS server speaks first, so a service mesh must not wait for the client to detect the protocol.
+  annotations: {config.linkerd.io/opaque-ports: "4222"}
 spec:
   selector:
     {{- include "mintlog.selector" (dict "root" . "part" "all") | nindent 4 }}
   ports:
-    - {name: stream, port: 4222, targetPort: stream}
+    - {name: stream, port: 4222, targetPort: stream, appProtocol: tcp}
 {{- end }}
