@@ -278,7 +278,7 @@ all:
 # How mintlog receives the audit log.
 ingest:
   # `files` follows the log on each control-plane node (in mode `all`, on the pod's node only). `webhook` receives events
-  # from kube-apiserver.
+  # from kube-apiserver. `none` runs no ingest, because the Fluent Bit plugin publishes to `stream.url`.
   source: files
   # Settings for the source `files`.
   files:

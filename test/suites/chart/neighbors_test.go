@@ -61,3 +61,20 @@ func TestStreamPortForServiceMeshes(t *testing.T) {
 	assert.Equal(t, 2, strings.Count(rendered, "config.linkerd.io/opaque-ports"), "on the stream's Service and pod only")
 	assert.Contains(t, rendered, `{"config.linkerd.io/opaque-ports":"4222","team":"platform"}`)
 }
+
+func TestChartWithoutIngest(t *testing.T) {
+	t.Run("with an external stream", func(t *testing.T) {
+		var names []string
+		for _, w := range workloads(t, render(t, "--set", "ingest.source=none,stream.url=nats://nats:4222,victorialogs.url=http://logs:9428")) {
+			names = append(names, w.name)
+		}
+		assert.Contains(t, names, "mintlog-projector")
+		assert.NotContains(t, names, "mintlog-ingest")
+	})
+	for _, mode := range []string{"all", "parts"} {
+		t.Run("refused in mode "+mode+" without one", func(t *testing.T) {
+			_, err := cluster.Output(t.Context(), admin, "helm", "template", "mintlog", chartFolder(), "--set", "ingest.source=none,mode="+mode)
+			assert.ErrorContains(t, err, "requires mode parts and stream.url")
+		})
+	}
+}

@@ -28,6 +28,10 @@
 {{- if and (eq $values.mode "parts") $hasExternalKeys (not $values.stream.url) }}
 {{- fail "stream.nkeys and stream.credentials require stream.url: the built-in stream generates its own keys" }}
 {{- end }}
+{{- $hasExternalStream := and (eq $values.mode "parts") $values.stream.url }}
+{{- if and (eq $values.ingest.source "none") (not $hasExternalStream) }}
+{{- fail "ingest.source: none requires mode parts and stream.url, to which the Fluent Bit plugin publishes" }}
+{{- end }}
 {{- if and $values.stream.drain (not $values.stream.url) }}
 {{- fail "stream.drain requires stream.url" }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- include "mintlog.values" . }}
-{{- if eq .Values.mode "parts" }}
+{{- if and (eq .Values.mode "parts") (ne .Values.ingest.source "none") }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $part := dict "root" . "part" "ingest" "user" (ternary (int .Values.ingest.files.runAsUser) 65532 $files) "kubernetes" false }}
 apiVersion: apps/v1
