@@ -2,6 +2,7 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"strings"
@@ -61,57 +62,79 @@ func loggingEntry(e event.Event, decoy string) string {
 
 var jsonRow = regexp.MustCompile(`(?m)^\{"\w+":.*\}$`)
 
+// An originalLog has knownEvents, as kube-apiserver or Cloud Logging writes them.
+type originalLog struct {
+	lines []string
+	decoy string
+}
+
+func (l originalLog) String() string { return strings.Join(l.lines, "\n") }
+
+func originalLogs() (logs []originalLog) {
+	forged := request(2, decoyUser, "update", "orders-db", "")
+	plain, entries := originalLog{decoy: auditlog.Line(forged, "")}, originalLog{decoy: loggingEntry(forged, "")}
+	for _, e := range knownEvents(plain.decoy) {
+		plain.lines = append(plain.lines, originalLine(e, plain.decoy))
+	}
+	for _, e := range knownEvents(entries.decoy) {
+		entries.lines = append(entries.lines, loggingEntry(e, entries.decoy))
+	}
+	return []originalLog{plain, plain, entries}
+}
+
+// A generatedExport is what a log store and its user did to one of the originalLogs.
+type generatedExport struct {
+	name      string
+	original  int
+	files     []string
+	isPartial bool
+}
+
+func generateExport(logs []originalLog, seed uint64) generatedExport {
+	s := &stack{Rand: rand.New(rand.NewPCG(seed, 50))}
+	original := s.IntN(len(logs))
+	log, record := logs[original], s.recording()
+	var records []any
+	for _, i := range s.Perm(len(log.lines)) {
+		records = append(records, record(log.lines[i], log.decoy))
+	}
+	var text string
+	if s.takes(12, "forgeable") {
+		text = s.forgeable(logs[0].lines, logs[0].decoy)
+	} else {
+		text = s.serialize(records)
+	}
+	files := []string{s.pack(text)}
+	return generatedExport{fmt.Sprintf("seed %d (%s)", seed, strings.Join(s.steps, ", ")), original, files, s.isPartial}
+}
+
 // TestGeneratedExports holds that any export gives exactly the rows of the original log, or fails, and never shows a decoy.
 func TestGeneratedExports(t *testing.T) {
 	const question = whoDB + " --strict -o json"
-	forged := request(2, decoyUser, "update", "orders-db", "")
-	type source struct{ lines, rows []string }
-	var sources []source
-	var agents []string
-	for _, write := range []func(event.Event, string) string{originalLine, originalLine, loggingEntry} {
-		decoy := auditlog.Line(forged, "")
-		if len(sources) == 2 {
-			decoy = loggingEntry(forged, "")
-		}
-		var log source
-		for _, e := range knownEvents(decoy) {
-			log.lines = append(log.lines, write(e, decoy))
-		}
-		out, err := run(t, question, strings.Join(log.lines, "\n"))
+	logs := originalLogs()
+	var rows [][]string
+	for i, log := range logs {
+		out, err := run(t, question, log.String())
 		require.NoError(t, err)
-		log.rows = jsonRow.FindAllString(out, -1)
-		require.Len(t, log.rows, 2, "the refused request has no row")
+		rows = append(rows, jsonRow.FindAllString(out, -1))
+		require.Len(t, rows[i], 2, "the refused request has no row")
 		require.Regexp(t, `(?s)"ann".*"ben"|"ben".*"ann"`, out)
-		sources, agents = append(sources, log), append(agents, decoy)
 	}
 	var read, whole int
 	for seed := range *stacks {
-		s := &stack{Rand: rand.New(rand.NewPCG(seed, 50))}
-		which := s.IntN(len(sources))
-		record := s.recording()
-		var records []any
-		for _, i := range s.Perm(len(sources[which].lines)) {
-			records = append(records, record(sources[which].lines[i], agents[which]))
-		}
-		var export string
-		if s.takes(12, "forgeable") {
-			export = s.forgeable(sources[0].lines, agents[0])
-		} else {
-			export = s.serialize(records)
-		}
-		out, err := run(t, question, s.pack(export))
-		steps := strings.Join(s.steps, ", ")
-		assert.NotContains(t, out, `"who":"`+decoyUser, "seed %d: %s", seed, steps)
-		if s.isPartial {
-			assert.Error(t, err, "seed %d: %s", seed, steps)
+		export := generateExport(logs, seed)
+		out, err := run(t, question, export.files...)
+		assert.NotContains(t, out, `"who":"`+decoyUser, export.name)
+		if export.isPartial {
+			assert.Error(t, err, export.name)
 			continue
 		}
 		if whole++; err != nil {
-			t.Logf("seed %d, source %d, refused (%s): %v", seed, which, steps, err)
+			t.Logf("%s was refused: %v", export.name, err)
 			continue
 		}
 		read++
-		assert.ElementsMatch(t, sources[which].rows, jsonRow.FindAllString(out, -1), "seed %d: %s", seed, steps)
+		assert.ElementsMatch(t, rows[export.original], jsonRow.FindAllString(out, -1), export.name)
 	}
 	t.Logf("read %d of %d complete exports", read, whole)
 	assert.GreaterOrEqual(t, 100*read, 95*whole)

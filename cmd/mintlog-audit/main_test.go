@@ -43,12 +43,18 @@ func quote(text string) string {
 	return string(quoted)
 }
 
-// run runs the program with arguments that have no spaces. Each file is in the directory that LOGS stands for.
-func run(t *testing.T, arguments string, files ...string) (output string, err error) {
+// directoryOf returns a directory with the files, named by their indexes.
+func directoryOf(t *testing.T, files ...string) string {
 	directory := t.TempDir()
 	for i, text := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(directory, fmt.Sprint(i)), []byte(text), 0o600))
 	}
+	return directory
+}
+
+// run runs the program with arguments that have no spaces. Each file is in the directory that LOGS stands for.
+func run(t *testing.T, arguments string, files ...string) (output string, err error) {
+	directory := directoryOf(t, files...)
 	var out bytes.Buffer
 	c := command()
 	c.SetOut(&out)
