@@ -21,12 +21,7 @@ func (u *Unwrapper) cloud(record []byte, unwrap func([]byte) error) error {
 	if text == nil {
 		return unwrap(record)
 	}
-	var first error
-	err := split(text, func(r Record) error {
-		first = cmp.Or(first, unwrap(r.Text))
-		return nil
-	})
-	return cmp.Or(first, err)
+	return split(text, unwrap)
 }
 
 // carried returns what a shipper received from the cloud and left undecoded, or nil. Only top-level names identify the
@@ -63,12 +58,7 @@ func (u *Unwrapper) cloudWatch(record []byte) error {
 	if err != nil {
 		return ErrMismatch
 	}
-	var first error
-	err = split(message, func(r Record) error {
-		first = cmp.Or(first, u.logEvents(r.Text))
-		return nil
-	})
-	return cmp.Or(first, err)
+	return split(message, u.logEvents)
 }
 
 func (u *Unwrapper) logEvents(record []byte) (first error) {

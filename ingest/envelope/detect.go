@@ -2,6 +2,7 @@ package envelope
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"regexp"
 
@@ -103,10 +104,8 @@ func formatOf(record []byte) Format {
 
 // carriedFormat returns the format of the cloud's record that a shipper carries, or "".
 func carriedFormat(record []byte) (format Format) {
-	_ = split(carried(record), func(r Record) error {
-		if f := cloudFormat(r.Text); f != "" {
-			format = f
-		}
+	_ = split(carried(record), func(inner []byte) error {
+		format = cmp.Or(cloudFormat(inner), format)
 		return nil
 	})
 	return format

@@ -45,10 +45,10 @@ func (f Format) IsPlain() bool { return f == Plain || f == "" }
 // Errors never quote the input.
 var (
 	ErrMismatch  = errors.New("no audit event where the format has one")
-	ErrSyntax    = errors.New("invalid JSON")
+	ErrSyntax    = jsonscan.ErrSyntax
 	ErrTruncated = errors.New("the event is truncated")
 	ErrSplit     = errors.New("a piece of a line that the container runtime or journald split")
-	ErrTooLarge  = errors.New("the record is too large")
+	ErrTooLarge  = jsonscan.ErrTooLarge
 )
 
 // Limits, in bytes.

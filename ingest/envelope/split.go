@@ -2,6 +2,7 @@ package envelope
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -22,86 +23,76 @@ type Record struct {
 // A Splitter streams the records of a sequence of JSON documents, with any or no whitespace between them. A document
 // is a record, an array of records, or an object with such an array under items, records, events or entries.
 type Splitter struct {
-	source  io.Reader
-	err     error // of the source
-	buffer  []byte
-	base    int64 // offset of buffer in the source
-	at      int   // next byte of buffer
-	start   int   // in buffer, of the record that is being read
-	counted int   // bytes of buffer whose line breaks are in lines
-	lines   int64
-	found   func(Record) error
+	in    jsonscan.Window
+	found func(Record) error
 }
 
 // NewSplitter returns a Splitter that holds about one record of source in memory.
-func NewSplitter(source io.Reader) *Splitter { return &Splitter{source: source} }
+func NewSplitter(source io.Reader) *Splitter {
+	return &Splitter{in: jsonscan.Window{Source: source, Size: splitBuffer, Limit: MaxRecord}}
+}
 
-// split is Each for text in memory.
-func split(text []byte, found func(Record) error) error {
-	s := Splitter{buffer: text, err: io.EOF}
-	return s.Each(found)
+// split passes each record of text to unwrap, and then returns the first error.
+func split(text []byte, unwrap func(record []byte) error) (first error) {
+	s := Splitter{in: jsonscan.Window{Buffer: text, Err: io.EOF}}
+	err := s.Each(func(r Record) error {
+		first = cmp.Or(first, unwrap(r.Text))
+		return nil
+	})
+	return cmp.Or(first, err)
 }
 
 // Offset is where the first record starts that has not been passed on.
-func (s *Splitter) Offset() int64 { return s.base + int64(s.start) }
+func (s *Splitter) Offset() int64 { return s.in.Offset() }
 
 // Lines is the number of line breaks before Offset.
-func (s *Splitter) Lines() int64 {
-	s.lines += int64(bytes.Count(s.buffer[s.counted:s.start], []byte{'\n'}))
-	s.counted = s.start
-	return s.lines
-}
+func (s *Splitter) Lines() int64 { return s.in.Lines() }
 
 // Rest returns the input from Offset on.
 func (s *Splitter) Rest() io.Reader {
-	return io.MultiReader(bytes.NewReader(s.buffer[s.start:]), s.source)
+	return io.MultiReader(bytes.NewReader(s.in.Consumed()), bytes.NewReader(s.in.Unread()), s.in.Source)
 }
 
 // Each calls found with every record. It stops at ErrSyntax, at ErrTooLarge, or at an error of found or the source.
-func (s *Splitter) Each(found func(Record) error) error {
-	s.found = found
-	for {
-		var err error
-		switch s.begin() {
-		case '[':
+func (s *Splitter) Each(found func(Record) error) (err error) {
+	for s.found = found; err == nil; {
+		switch next := s.in.Begin(); {
+		case next == '[':
 			err = s.list(1)
-		case '{':
+		case next == '{':
 			err = s.object(0)
+		case s.in.AtEnd():
+			return nil
 		default:
-			if s.at == len(s.buffer) && s.err == io.EOF {
-				return nil
-			}
-			err = s.unexpected()
-		}
-		if err != nil {
-			return err
+			err = s.in.Unexpected()
 		}
 	}
+	return err
 }
 
 func (s *Splitter) list(level int) error {
-	s.at++
-	if s.take(']') {
+	s.in.Take('[')
+	if s.in.Take(']') {
 		return nil
 	}
 	for {
 		if err := s.element(level); err != nil {
 			return err
 		}
-		if s.begin(); s.take(']') {
+		if s.in.Begin(); s.in.Take(']') {
 			return nil
 		}
-		if !s.take(',') {
-			return s.unexpected()
+		if !s.in.Take(',') {
+			return s.in.Unexpected()
 		}
 	}
 }
 
 func (s *Splitter) element(level int) error {
-	if s.begin() == '{' && level < maxLists {
+	if s.in.Begin() == '{' && level < maxLists {
 		return s.object(level)
 	}
-	_, depth, err := s.value()
+	_, depth, err := s.in.Value(MaxRecord)
 	if err != nil {
 		return err
 	}
@@ -110,24 +101,24 @@ func (s *Splitter) element(level int) error {
 
 // object passes on the records of an object's list or, if it has none, the object.
 func (s *Splitter) object(level int) error {
-	s.at++
+	s.in.Take('{')
 	hasList, deepest := false, 0
-	for first := true; !s.take('}'); first = false {
-		if !first && !s.take(',') || s.peek() != '"' {
-			return s.unexpected()
+	for first := true; !s.in.Take('}'); first = false {
+		if !first && !s.in.Take(',') || s.in.Peek() != '"' {
+			return s.in.Unexpected()
 		}
-		name, _, err := s.value()
+		name, _, err := s.in.Value(MaxRecord)
 		if err != nil {
 			return err
 		}
 		isList, depth := isListName(name), 0
-		if !s.take(':') {
-			return s.unexpected()
+		if !s.in.Take(':') {
+			return s.in.Unexpected()
 		}
-		if s.peek() == '[' && isList {
+		if s.in.Peek() == '[' && isList {
 			hasList, err = true, s.list(level+1)
 		} else {
-			_, depth, err = s.value()
+			_, depth, err = s.in.Value(MaxRecord)
 		}
 		if err != nil {
 			return err
@@ -149,79 +140,5 @@ func isListName(quoted []byte) bool {
 }
 
 func (s *Splitter) emit(depth int) error {
-	return s.found(Record{s.buffer[s.start:s.at], s.Offset(), depth})
-}
-
-func (s *Splitter) value() (text []byte, depth int, err error) {
-	for {
-		n, depth := jsonscan.Skip(s.buffer[s.at:])
-		switch {
-		case n > 0:
-			s.at += n
-			return s.buffer[s.at-n : s.at], depth, nil
-		case n == jsonscan.Invalid:
-			return nil, 0, ErrSyntax
-		case !s.fill():
-			s.at = len(s.buffer)
-			return nil, 0, s.unexpected()
-		}
-	}
-}
-
-// unexpected prefers the source's error: input that a size limit cut short is not a syntax error.
-func (s *Splitter) unexpected() error {
-	if s.at == len(s.buffer) && s.err != io.EOF {
-		return s.err
-	}
-	return ErrSyntax
-}
-
-// begin releases what has been read, and returns the first byte of what follows.
-func (s *Splitter) begin() byte {
-	s.start = s.at
-	c := s.peek()
-	s.start = s.at
-	return c
-}
-
-// peek returns the next byte that is not whitespace, or 0 at the end.
-func (s *Splitter) peek() byte {
-	for ; s.at < len(s.buffer) || s.fill(); s.at++ {
-		if c := s.buffer[s.at]; !jsonscan.IsSpace(c) {
-			return c
-		}
-	}
-	return 0
-}
-
-func (s *Splitter) take(c byte) bool {
-	if s.peek() != c {
-		return false
-	}
-	s.at++
-	return true
-}
-
-// fill reads at least as much as is kept, so that scanning a long value again and again takes linear time.
-func (s *Splitter) fill() bool {
-	kept := s.buffer[s.start:]
-	if s.err == nil && len(kept) > MaxRecord {
-		s.err = ErrTooLarge
-	}
-	if s.err != nil {
-		return false
-	}
-	s.Lines()
-	wanted := min(max(2*len(kept), 1), MaxRecord+1)
-	if wanted > cap(s.buffer) {
-		s.buffer = make([]byte, max(wanted, splitBuffer))
-	}
-	s.buffer = append(s.buffer[:0], kept...)
-	s.base, s.at, s.start, s.counted = s.Offset(), s.at-s.start, 0, 0
-	for len(s.buffer) < wanted && s.err == nil {
-		var n int
-		n, s.err = s.source.Read(s.buffer[len(s.buffer):cap(s.buffer)])
-		s.buffer = s.buffer[:len(s.buffer)+n]
-	}
-	return len(s.buffer) > len(kept)
+	return s.found(Record{s.in.Consumed(), s.Offset(), depth})
 }

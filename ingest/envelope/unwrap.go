@@ -2,7 +2,6 @@ package envelope
 
 import (
 	"bytes"
-	"cmp"
 	"strconv"
 
 	"github.com/mintlog/mintlog/internal/jsonscan"
@@ -37,12 +36,7 @@ func (u *Unwrapper) Line(line []byte) error {
 	case u.Format.IsPlain() && PrefixLength(line) > 0:
 		return u.prefixed(line)
 	}
-	var first error
-	err := split(line, func(r Record) error {
-		first = cmp.Or(first, u.Record(r.Text))
-		return nil
-	})
-	return cmp.Or(first, err)
+	return split(line, u.Record)
 }
 
 // Record unwraps one record of a Splitter.

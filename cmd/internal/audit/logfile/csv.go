@@ -225,27 +225,27 @@ func (c *section) readTable(source io.Reader) error {
 	if _, err := io.CopyN(lineCounter{c}, source, int64(t.start)); err != nil {
 		return err
 	}
-	in := &window{source: source}
-	for len(in.rest) > 0 || in.fill() {
-		length := t.rowLength(in.rest)
-		if length == 0 && in.fill() {
+	in := newWindow(source)
+	for len(in.Unread()) > 0 || in.Fill() {
+		length := t.rowLength(in.Unread())
+		if length == 0 && in.Fill() {
 			continue
 		}
 		err := envelope.ErrTooLarge
-		if length > 0 || in.source == nil {
-			length, err = t.rows(in.rest, length)
+		if length > 0 || in.Err != nil {
+			length, err = t.rows(in.Unread(), length)
 		}
 		if err != nil {
 			c.problem(ingest.Problem{Offset: c.Bytes, Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the table was not read", Relevant: true})
-			return in.err
+			return unlessEOF(in.Err)
 		}
-		in.rest = in.rest[length:]
+		in.Release(length)
 	}
 	if len(t.passed) > 0 {
 		c.extractor.Events--
-		return errors.Join(in.err, t.row(t.passed))
+		return errors.Join(unlessEOF(in.Err), t.row(t.passed))
 	}
-	return in.err
+	return unlessEOF(in.Err)
 }
 
 // rows reads the whole rows of text, of which the first has the given length, and returns their length. It searches text

@@ -113,7 +113,7 @@ func firstReading(head []byte) (first *reading) {
 	var reader *recordReader
 	found := func(r *reading) { first, reader.stopped = cmp.Or(first, r), true }
 	reader = newRecordReader(found, func(err error) { found(&reading{form: incomplete, err: err}) })
-	_ = reader.documents(&window{rest: head}) // the scan reports errors
+	_ = reader.stream(bytes.NewReader(head)) // the scan reports errors
 	return first
 }
 

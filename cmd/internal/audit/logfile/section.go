@@ -178,7 +178,12 @@ func (c *section) readLines(source io.Reader) (err error) {
 	}
 	c.noLineBreak = scanner.Pending() > 0
 	scanner.FinishBlock(c.block)
-	if c.Bytes = scanner.Offset(); err == io.EOF {
+	c.Bytes = scanner.Offset()
+	return unlessEOF(err)
+}
+
+func unlessEOF(err error) error {
+	if err == io.EOF {
 		return nil
 	}
 	return err

@@ -9,22 +9,30 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // largestPage is the size beyond which the lists of a document are streamed.
 const largestPage = 4 << 20
 
-// stream reads a sequence of documents of any size.
-func (r *recordReader) stream(source io.Reader) error {
-	in := &window{source: source}
-	err := r.documents(in)
-	return cmp.Or(in.err, err)
+func newWindow(source io.Reader) *jsonscan.Window {
+	return &jsonscan.Window{Source: source, Size: 512 << 10, Limit: envelope.MaxRecord, ErrCut: envelope.ErrTruncated}
 }
 
-func (r *recordReader) documents(in *window) error {
-	for in.peek(); len(in.rest) > 0 && !r.stopped; in.peek() {
-		if !startsContainer(in.rest) {
-			return envelope.ErrSyntax
+// nextValue returns a value that is valid until the window is used again.
+func nextValue(in *jsonscan.Window, limit int) ([]byte, error) {
+	in.Begin()
+	value, _, err := in.Value(limit)
+	in.Release(0)
+	return value, err
+}
+
+// stream reads a sequence of documents of any size.
+func (r *recordReader) stream(source io.Reader) error {
+	in := newWindow(source)
+	for in.Peek(); !in.AtEnd() && !r.stopped; in.Peek() {
+		if !startsContainer(in.Unread()) {
+			return in.Unexpected()
 		}
 		document, err := r.withoutLongLists(in, origin{}, nil, largestPage)
 		if err != nil {
@@ -36,33 +44,33 @@ func (r *recordReader) documents(in *window) error {
 }
 
 // withoutLongLists returns the next value. If that exceeds the limit or is cut, it reads the lists inside and empties them.
-func (r *recordReader) withoutLongLists(in *window, at origin, columns []string, limit int) ([]byte, error) {
-	if !startsContainer([]byte{in.peek()}) {
-		return in.next(envelope.MaxRecord)
+func (r *recordReader) withoutLongLists(in *jsonscan.Window, at origin, columns []string, limit int) ([]byte, error) {
+	if !startsContainer([]byte{in.Peek()}) {
+		return nextValue(in, envelope.MaxRecord)
 	}
-	switch value, err := in.next(limit); {
+	switch value, err := nextValue(in, limit); {
 	case err == nil:
 		return value, nil
 	case at.depth > maxDepth:
 		return nil, errTooDeep
-	case in.take('['):
+	case in.Take('['):
 		return []byte("[]"), r.longList(in, at, columns)
 	}
-	in.take('{')
+	in.Take('{')
 	return r.longObject(in, at)
 }
 
-func (r *recordReader) longList(in *window, at origin, columns []string) error {
+func (r *recordReader) longList(in *jsonscan.Window, at origin, columns []string) error {
 	rows := rowReader{recordReader: r, origin: at.child("[]"), columns: columns}
 	defer func(before int64) { r.rows = max(r.rows, before+rows.count) }(r.rows)
-	for first := true; !r.stopped && !in.take(']'); first = false {
-		if !first && !in.take(',') {
-			return in.unexpected()
+	for first := true; !r.stopped && !in.Take(']'); first = false {
+		if !first && !in.Take(',') {
+			return in.Unexpected()
 		}
 		var element []byte
 		var err error
-		if in.peek() == '[' { // a row, whose cells mean nothing by themselves
-			element, err = in.next(envelope.MaxRecord)
+		if in.Peek() == '[' { // a row, whose cells mean nothing by themselves
+			element, err = nextValue(in, envelope.MaxRecord)
 		} else {
 			element, err = r.withoutLongLists(in, rows.origin, nil, envelope.MaxRecord)
 		}
@@ -74,21 +82,21 @@ func (r *recordReader) longList(in *window, at origin, columns []string) error {
 	return nil
 }
 
-func (r *recordReader) longObject(in *window, at origin) ([]byte, error) {
+func (r *recordReader) longObject(in *jsonscan.Window, at origin) ([]byte, error) {
 	object := []byte("{")
-	for first := true; !r.stopped && !in.take('}'); first = false {
-		if !first && !in.take(',') || in.peek() != '"' {
-			return nil, in.unexpected()
+	for first := true; !r.stopped && !in.Take('}'); first = false {
+		if !first && !in.Take(',') || in.Peek() != '"' {
+			return nil, in.Unexpected()
 		}
-		quoted, err := in.next(largestPage)
+		quoted, err := nextValue(in, largestPage)
 		if err != nil {
 			return nil, err
 		}
 		name := r.names.get(quoted[1 : len(quoted)-1])
-		if !in.take(':') {
-			return nil, in.unexpected()
+		if !in.Take(':') {
+			return nil, in.Unexpected()
 		}
-		value, err := in.next(largestPage)
+		value, err := nextValue(in, largestPage)
 		if err != nil {
 			value, err = r.longMember(in, closed(object), name, at)
 		}
@@ -107,10 +115,10 @@ func closed(object []byte) []byte {
 }
 
 // longMember looks for lists only if the members before it show no sign of an event.
-func (r *recordReader) longMember(in *window, before []byte, name *fieldName, at origin) ([]byte, error) {
+func (r *recordReader) longMember(in *jsonscan.Window, before []byte, name *fieldName, at origin) ([]byte, error) {
 	s := search{names: r.names}
 	if s.value(before, at); name.isEventField || len(s.readings) > 0 || s.hasAuditFields {
-		return in.next(envelope.MaxRecord)
+		return nextValue(in, envelope.MaxRecord)
 	}
 	var columns []string
 	if isRows(name) {

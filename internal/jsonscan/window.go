@@ -1,0 +1,127 @@
+package jsonscan
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+)
+
+// Errors of a Window, besides those of its source.
+var (
+	ErrSyntax   = errors.New("invalid JSON")
+	ErrTooLarge = errors.New("the record is too large")
+)
+
+// A Window holds the text of a source from the last call of Release on.
+type Window struct {
+	Source      io.Reader
+	Err         error // of the source
+	Buffer      []byte
+	Size, Limit int   // of Buffer, at first and at most
+	ErrCut      error // for input that ends too early; the default is ErrSyntax
+
+	base    int64 // offset of Buffer in the source
+	start   int   // in Buffer, of the held text
+	at      int   // next byte of Buffer
+	counted int   // bytes of Buffer whose line breaks are in lines
+	lines   int64
+}
+
+// Offset is where the held text starts in the source.
+func (w *Window) Offset() int64 { return w.base + int64(w.start) }
+
+// Lines is the number of line breaks before Offset.
+func (w *Window) Lines() int64 {
+	w.lines += int64(bytes.Count(w.Buffer[w.counted:w.start], []byte{'\n'}))
+	w.counted = w.start
+	return w.lines
+}
+
+// Consumed and Unread are the two parts of the held text. They are valid until more is read.
+func (w *Window) Consumed() []byte { return w.Buffer[w.start:w.at] }
+func (w *Window) Unread() []byte   { return w.Buffer[w.at:] }
+
+// Release drops the consumed text and the next n bytes.
+func (w *Window) Release(n int) { w.start, w.at = w.at+n, w.at+n }
+
+// Begin drops the consumed text and any whitespace, and returns the next byte.
+func (w *Window) Begin() byte {
+	w.Release(0)
+	defer w.Release(0)
+	return w.Peek()
+}
+
+// Peek returns the next byte that is not whitespace, or 0 at the end.
+func (w *Window) Peek() byte {
+	for ; w.at < len(w.Buffer) || w.Fill(); w.at++ {
+		if c := w.Buffer[w.at]; !IsSpace(c) {
+			return c
+		}
+	}
+	return 0
+}
+
+// Take consumes c if it is next.
+func (w *Window) Take(c byte) bool {
+	if w.Peek() != c {
+		return false
+	}
+	w.at++
+	return true
+}
+
+// Value consumes the next value, of up to about limit bytes. After an error, the value is still unread.
+func (w *Window) Value(limit int) (text []byte, depth int, err error) {
+	for w.Peek(); ; {
+		switch n, depth := Skip(w.Unread()); {
+		case n > 0:
+			w.at += n
+			return w.Buffer[w.at-n : w.at], depth, nil
+		case n == Invalid:
+			return nil, 0, ErrSyntax
+		case len(w.Unread()) > limit || !w.Fill():
+			return nil, 0, w.whyEnded()
+		}
+	}
+}
+
+// AtEnd reports whether the whole source has been consumed.
+func (w *Window) AtEnd() bool { return w.at == len(w.Buffer) && w.Err == io.EOF }
+
+// Unexpected returns the error for a result of Peek that does not fit.
+func (w *Window) Unexpected() error {
+	if w.at < len(w.Buffer) {
+		return ErrSyntax
+	}
+	return w.whyEnded()
+}
+
+// whyEnded prefers the source's error: input that a size limit cut short is not a syntax error.
+func (w *Window) whyEnded() error {
+	if w.Err == io.EOF {
+		return cmp.Or(w.ErrCut, ErrSyntax)
+	}
+	return cmp.Or(w.Err, ErrTooLarge)
+}
+
+// Fill reads at least as much as is held, so that scanning a long value again and again takes linear time.
+func (w *Window) Fill() bool {
+	held := w.Buffer[w.start:]
+	if w.Err != nil || len(held) > w.Limit {
+		return false
+	}
+	w.Lines()
+	wanted := min(max(2*len(held), 1), w.Limit+1)
+	if wanted > cap(w.Buffer) {
+		w.Buffer = make([]byte, max(wanted, w.Size))
+	}
+	w.Buffer = append(w.Buffer[:0], held...)
+	w.base, w.at, w.start, w.counted = w.Offset(), w.at-w.start, 0, 0
+	for len(w.Buffer) < wanted && w.Err == nil {
+		var n int
+		n, w.Err = w.Source.Read(w.Buffer[len(w.Buffer):cap(w.Buffer)])
+		w.Buffer = w.Buffer[:len(w.Buffer)+n]
+	}
+	return len(w.Buffer) > len(held)
+}
