@@ -117,6 +117,9 @@ func eachZipMember(source io.Reader, file *os.File, read memberFunc) error {
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return fmt.Errorf("damaged zip archive: %w", err)
 	}
+	if slices.ContainsFunc(archive.File, func(entry *zip.File) bool { return entry.Name == "xl/workbook.xml" }) {
+		return errWorkbook
+	}
 	for _, entry := range archive.File {
 		isLink := entry.Mode()&fs.ModeSymlink != 0
 		if !entry.Mode().IsRegular() && !isLink {
@@ -185,7 +188,10 @@ func asDirectory(name string) string { return path.Join("/archive", name) + "/" 
 func (s *scan) open(r *Result, source io.Reader, file *os.File, depth int) (io.Reader, error) {
 	text, err := r.detect(source)
 	if a, ok := errors.AsType[archive](err); ok {
-		return nil, s.readArchive(r, a, file, depth+1)
+		err = s.readArchive(r, a, file, depth+1)
+	}
+	if err == errWorkbook {
+		r.looksLike, r.suspicion, err = err.Error(), showsEvents, nil
 	}
 	return text, err
 }

@@ -5,6 +5,7 @@ package logfile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -12,6 +13,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -47,20 +51,44 @@ func detectTable(head []byte) (table *dialect) {
 	}
 	offset, lines, isNamed := 0, 0, false
 	for line := range bytes.Lines(head) {
-		isData := bytes.Contains(line, []byte(`{"`)) || bytes.HasPrefix(line, []byte(insightsField))
-		if lines++; lines > mostTitleLines || isNamed || isData {
+		if lines++; lines > mostTitleLines || isNamed || bytes.HasPrefix(line, []byte(insightsField)) {
 			break
 		}
-		offset += len(line)
+		hasJSON := bytes.Contains(line, []byte(`{"`))
 		for _, delimiter := range ",;\t|" {
 			candidate := &dialect{delimiter: delimiter, isQuoted: !bytes.HasPrefix(line, []byte("|")), start: offset, endsInCR: endsInCR}
-			candidate.columns, _ = candidate.split(line, bufio.NewReader(nil)) // a line with an error has none
-			if candidate.hasColumnNames() && candidate.replaces(table) && candidate.fits(head[offset:]) {
+			isCandidate := candidate.readHeader(head[offset:], line) && (!hasJSON || isHeader(candidate.columns))
+			if isCandidate && candidate.replaces(table) && candidate.fits(head[candidate.start:]) {
 				table, isNamed = candidate, isHeader(candidate.columns)
 			}
 		}
+		if offset += len(line); hasJSON {
+			break
+		}
 	}
 	return table
+}
+
+// readHeader takes the row that starts text for the header, and reports whether its cells can be names. line is its first line.
+func (d *dialect) readHeader(text, line []byte) bool {
+	d.isQuoted = d.isQuoted && !d.isRawTSV(line)
+	row := text[:max(d.rowLength(text), len(line))]
+	var err error
+	if d.columns, err = d.split(row, bufio.NewReader(nil)); err == errTooManyCells { // reading it as a row reports that
+		d.columns, row = d.splitUnquoted(strings.ReplaceAll(string(row[:mostCells]), `"`, "")), nil
+	}
+	d.start += len(row)
+	isValue := func(cell string) bool {
+		isName := columnName.MatchString(strings.TrimSpace(cell)) && !isUserAgent([]byte(cell))
+		return !isName && !clientColumn.MatchString(cell)
+	}
+	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, isValue)
+}
+
+func (d *dialect) isRawTSV(text []byte) bool { return d.delimiter == '\t' && hasBareQuote(text, d.delimiter) }
+
+func (d *dialect) hasEventField() bool {
+	return hasName(d.columns, func(n *fieldName) bool { return n.isEventField })
 }
 
 // replaces reports whether d is a better header than one in the same or an earlier line. An earlier line is a title, unless it
@@ -72,47 +100,35 @@ func (d *dialect) replaces(earlier *dialect) bool {
 	case earlier.start == d.start:
 		return len(d.columns) > len(earlier.columns)
 	}
-	namesEventField := slices.ContainsFunc(earlier.columns, func(name string) bool { return classify(name).isEventField })
-	return !namesEventField || d.namedColumns() > earlier.namedColumns()
+	return !earlier.hasEventField() || d.namedColumns() > earlier.namedColumns()
 }
 
 func (d *dialect) namedColumns() int {
 	return len(slices.DeleteFunc(slices.Clone(d.columns), func(name string) bool { return name == "" }))
 }
 
-func (d *dialect) hasColumnNames() bool {
-	isValue := func(cell string) bool {
-		return !columnName.MatchString(strings.TrimSpace(cell)) || isUserAgent([]byte(cell))
-	}
-	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, isValue)
-}
-
-// fits reports whether the first row that may have an event has the header's width. It also decides the quoting.
+// fits reports whether the rows belong to the header, and decides their quoting. A header that names an event's column settles
+// that whatever their width, unless they are lines of JSON without quoting and no column is a client's text.
 func (d *dialect) fits(rows []byte) bool {
-	rows = rows[:min(len(rows), 64<<10)]
-	if d.delimiter == '\t' && hasBareQuote(rows, d.delimiter) {
-		d.isQuoted = false
-	}
-	isEvent := slices.ContainsFunc(d.columns, func(name string) bool { return classify(name).isAuditField })
-	if isEvent && len(d.columns) > 1 && !envelope.StartsEvent(bytes.TrimSpace(rows)) {
+	d.isQuoted = d.isQuoted && !d.isRawTSV(rows)
+	isWide, isNamed := len(d.columns) > 1, isHeader(d.columns)
+	isFlattened := hasName(d.columns, func(n *fieldName) bool { return n.isAuditField }) && !envelope.StartsEvent(bytes.TrimSpace(rows))
+	hasClientText := isNamed && hasName(d.columns, func(n *fieldName) bool { return n.isEventField && !strings.HasSuffix(n.folded, "name") })
+	if isWide && (isFlattened || hasClientText) {
 		return true
 	}
 	for len(rows) > 0 {
-		length := d.rowLength(rows)
-		if length == 0 { // the end of the input, or of the sample
-			length = len(rows)
-		}
-		row := rows[:length]
-		if rows = rows[length:]; !mayHoldEvent(row) {
+		row := rows[:cmp.Or(d.rowLength(rows), len(rows))]
+		if rows = rows[len(row):]; !mayHoldEvent(row) {
 			continue
 		}
 		cells, err := d.split(row, bufio.NewReader(nil))
-		if err != nil && len(rows) == 0 {
-			return len(d.columns) > 1 && isHeader(d.columns) && !hasBareQuote(row, d.delimiter)
+		if isCut := err != nil && len(rows) == 0; isNamed && (isWide || isCut) {
+			return !errors.Is(err, csv.ErrBareQuote)
 		}
-		return len(cells) == len(d.columns) && (len(cells) > 1 || d.isQuoted || d.delimiter == '|')
+		return len(cells) == len(d.columns) && (isWide || d.isQuoted || d.delimiter == '|')
 	}
-	return len(d.columns) > 1 && isHeader(d.columns)
+	return isWide && isNamed
 }
 
 func hasBareQuote(rows []byte, delimiter rune) bool {
@@ -217,8 +233,7 @@ type tableReader struct {
 // readTable cannot continue after an error of quoting, where nothing tells a row from a line inside a cell.
 func (c *section) readTable(source io.Reader) error {
 	t := tableReader{section: c, dialect: c.result.table, buffer: bufio.NewReader(nil)}
-	hasField := slices.ContainsFunc(t.columns, func(name string) bool { return classify(name).isEventField })
-	c.records.forgery.hasUnquotedFields = hasField && (t.delimiter == '\t' || t.delimiter == '|')
+	c.records.hasUnquotedFields = t.hasEventField() && (t.delimiter == '\t' || t.delimiter == '|')
 	if t.endsInCR {
 		source = lineFeeds{source}
 	}
@@ -287,12 +302,27 @@ func (t *tableReader) isIntact(row []byte) bool {
 	return len(row) > shortestEvent && bytes.Count(row, []byte{byte(t.delimiter)}) >= len(t.columns)-1
 }
 
+// fromWindows1252 decodes only the bytes that are not UTF-8, so that such a byte in a request body does not alter a name.
+func fromWindows1252(text []byte) (decoded []byte) {
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if size == 1 {
+			r = charmap.Windows1252.DecodeByte(text[0])
+		}
+		decoded, text = utf8.AppendRune(decoded, r), text[size:]
+	}
+	return decoded
+}
+
 func (t *tableReader) row(row []byte) error {
+	if !utf8.Valid(row) {
+		row, t.records.isWindows1252 = fromWindows1252(row), true
+	}
 	cells, err := t.split(row, t.buffer)
 	if err != nil || isBlankRow(cells) || slices.Equal(cells, t.columns) {
 		return err
 	}
-	signs := &t.records.forgery
+	signs := &t.records.signs
 	if len(cells) != len(t.columns) { // a client's delimiter can push an empty cell out of the row
 		t.records.refuse(errRowWidth)
 		signs.hasBrokenRow = signs.hasBrokenRow || bytes.HasSuffix(row, []byte{'\n'}) // otherwise the file was cut

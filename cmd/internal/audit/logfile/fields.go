@@ -198,38 +198,15 @@ func (f *fields) number(paths ...string) int {
 }
 
 func (f *fields) time(paths ...string) time.Time {
-	text := f.word(paths...)
-	t, ok := parseTime(text)
-	if text != "" && !ok {
-		f.fail("the field %s must be a time with the year first, or a Unix time", paths[0])
-	}
-	return t
-}
-
-var timeLayouts = []string{
-	"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07",
-	"2006-01-02T15:04:05 Z07:00", "2006-01-02T15:04:05 Z0700",
-}
-
-// parseTime takes a time without a zone for UTC. It refuses dates in which day and month can be confused.
-func parseTime(text string) (time.Time, bool) {
-	const dateLength, secondsLength, nanosecondsLength = len("2006-01-02"), 10, 19
-	if whole, fraction, _ := strings.Cut(text, "."); isIndex(whole + fraction) {
-		isUnit := len(whole) >= secondsLength && len(whole) <= nanosecondsLength && (len(whole)-secondsLength)%3 == 0
-		nanoseconds, err := strconv.ParseInt((whole + fraction + strings.Repeat("0", nanosecondsLength))[:nanosecondsLength], 10, 64)
-		if !isUnit || err != nil {
-			return time.Time{}, false
-		}
-		return time.Unix(0, nanoseconds).UTC(), true
-	}
-	if len(text) <= dateLength {
-		return time.Time{}, false
-	}
-	text = strings.ReplaceAll(text[:dateLength], "/", "-") + "T" + strings.TrimSuffix(text[dateLength+1:], " UTC")
-	for _, layout := range timeLayouts {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t.UTC(), true
+	for _, path := range paths {
+		if text := f.word(path); text != "" {
+			column := f.all[slices.IndexFunc(f.all, func(candidate field) bool { return candidate.path == path })].key
+			t, err := parseTime(text, column)
+			if err != nil {
+				f.fail("the field %.100q %w", column, err)
+			}
+			return t
 		}
 	}
-	return time.Time{}, false
+	return time.Time{}
 }

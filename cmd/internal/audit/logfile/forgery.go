@@ -19,26 +19,17 @@ var (
 	userAgent = regexp.MustCompile(`^"?[\w.-]+/[\w.+-]+ \(\w+/\w+\) kubernetes/[\w$:%/.-]+"?\s*$`)
 )
 
-// forgery holds the signs of such an export.
-type forgery struct {
-	agentPlaces []string // where records without an event have a user agent
-	// hasUnquotedFields is true if fields are exported as text in which a line break starts a record.
-	hasUnquotedFields bool
-	hasBrokenRow      bool // a row has the wrong width, or the name of its object has a line break
-}
-
 func isUserAgent(value []byte) bool {
 	return bytes.Contains(value[:min(len(value), 128)], []byte(") kubernetes/")) && userAgent.Match(value)
 }
 
-func (f *forgery) add(other forgery) {
+func (s *signs) addAgentPlaces(places ...string) {
 	const mostPlaces = 16
-	for _, place := range other.agentPlaces {
-		if len(f.agentPlaces) < mostPlaces && !slices.Contains(f.agentPlaces, place) {
-			f.agentPlaces = append(f.agentPlaces, place)
+	for _, place := range places {
+		if len(s.agentPlaces) < mostPlaces && !slices.Contains(s.agentPlaces, place) {
+			s.agentPlaces = append(s.agentPlaces, place)
 		}
 	}
-	f.hasUnquotedFields, f.hasBrokenRow = f.hasUnquotedFields || other.hasUnquotedFields, f.hasBrokenRow || other.hasBrokenRow
 }
 
 func (r reading) hasMultilineName() bool {
@@ -53,11 +44,11 @@ func (r *Result) forgeable() error {
 	if r.Shape.Format == envelope.Plain {
 		places = []string{origin{}.path()}
 	}
-	switch f := r.forgery; {
+	switch {
 	case r.Events == 0:
-	case slices.ContainsFunc(places, func(place string) bool { return slices.Contains(f.agentPlaces, place) }):
+	case slices.ContainsFunc(places, func(place string) bool { return slices.Contains(r.agentPlaces, place) }):
 		return fmt.Errorf("%w: other records have a user agent where the events are; export all fields, or the original lines", errForgeable)
-	case f.hasUnquotedFields && f.hasBrokenRow:
+	case r.hasUnquotedFields && r.hasBrokenRow:
 		return fmt.Errorf("%w: a line break or a delimiter in a field may have added rows; export the log as JSON or CSV", errForgeable)
 	}
 	return nil

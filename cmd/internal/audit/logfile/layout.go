@@ -29,13 +29,11 @@ const (
 
 var (
 	eksStream = regexp.MustCompile(`logStream(Name)?\\*":\s*\\*"(kube-|authenticator|cloud-controller)`)
-	// auditTrace matches what the audit logs of any product and layout have.
-	auditTrace = regexp.MustCompile(`(?i)audit[_ ]?id|proto_?payload|object_?ref[._"]|stage_?timestamp|io\.k8s\.core\.v1\.\w+\.(get|list)| AUDIT: id=`)
-	// unrelatedBinary matches images, programs and the metadata that macOS adds to directories and archives.
-	unrelatedBinary = regexp.MustCompile(`^(?s:.PNG|.ELF|.{6}JFIF|\x00\x05\x16\x07|\x00\x00\x00\x01Bud1)`)
+	// indentedStart matches the first line of an indented document.
+	indentedStart = regexp.MustCompile(`\n[{[]\r?\n`)
 )
 
-// detect sets the shape and returns the input's whole text.
+// detect sets the shape and returns the input's whole text, or nil if that must not be searched.
 func (r *Result) detect(source io.Reader) (io.Reader, error) {
 	text, err := textfile.NewReader(source)
 	if err != nil {
@@ -43,6 +41,10 @@ func (r *Result) detect(source io.Reader) (io.Reader, error) {
 	}
 	head, err := io.ReadAll(io.LimitReader(text, headSize))
 	r.Layers, r.Err = text.Layers, err
+	if r.looksLike, r.suspicion = describeUnsearched(head); r.looksLike != "" {
+		r.Bytes, err = io.Copy(io.Discard, io.MultiReader(bytes.NewReader(head), text))
+		return nil, err
+	}
 	shape, recognized := envelope.Detect(head)
 	switch {
 	case recognized:
@@ -66,17 +68,6 @@ func (r *Result) detect(source io.Reader) (io.Reader, error) {
 	return io.MultiReader(bytes.NewReader(head), text), nil
 }
 
-// mayHoldEvents reports whether an input in which no event was found may have some in a form that cannot be read.
-func mayHoldEvents(sample []byte) bool {
-	if bytes.IndexByte(sample, 0) >= 0 {
-		return !unrelatedBinary.Match(sample)
-	}
-	if ownMessage.Match(sample) {
-		return bytes.Contains(sample, []byte(envelope.EventStart))
-	}
-	return auditTrace.Match(sample) || secretPath.Match(sample) || hasEncodedData(sample)
-}
-
 // refine keeps a known format if it reads the first event as the record reader does, because it is faster, joins split
 // lines and continues after a crash. Otherwise it chooses an offline format.
 func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
@@ -87,17 +78,24 @@ func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
 	isTorn := envelope.StartsEvent(head) && !isOneValue(first) && !shape.Documents
 	plainLines := shape.Format == envelope.Plain && !shape.Documents
 	switch {
+	case hasColoredEvent(head):
+		return envelope.Shape{Format: Text}
 	case isJSON && !isTorn:
 		if found := firstReading(head); !recognized || found != nil && !readsAlike(shape, head, found) {
 			return envelope.Shape{Format: Structure, Documents: documents}
 		}
 		shape.Documents = shape.Documents || documents && isOneValue(first)
-	case (plainLines || hasSuffix(first)) && hasDecoratedEvent(head[:min(len(head), sampleSize)]):
+	case (plainLines || hasSuffix(first)) && hasDecoratedEvent(head):
 		return envelope.Shape{Format: Text}
 	case !recognized && isObject(head) && !isTorn:
 		return envelope.Shape{Format: Structure}
 	}
 	return shape
+}
+
+func hasColoredEvent(head []byte) bool {
+	isColoredEvent := func(line []byte) bool { return hasColor(line) && eventTrace.Match(undecorated(line)) }
+	return hasColor(head) && slices.ContainsFunc(bytes.Split(head, []byte{'\n'}), isColoredEvent)
 }
 
 // hasSuffix reports whether a line has text after its JSON.
@@ -119,7 +117,10 @@ func firstReading(head []byte) (first *reading) {
 
 // hasDocuments reports whether head is a sequence of objects and arrays that do not each have one whole line.
 func hasDocuments(head []byte) bool {
-	sample := head[:min(len(head), sampleSize)]
+	sample := head[:min(len(head), sampleSize)] // later damage must not leave documents to a reader of lines
+	if at := indentedStart.FindIndex(head); at != nil && at[1] > len(sample) {
+		sample = head[:at[1]]
+	}
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(sample), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	spansLines := false
 	for {
@@ -176,14 +177,14 @@ func hasDecoratedEvent(head []byte) bool {
 		if bytes.HasPrefix(line, []byte(insightsField)) || bytes.Contains(line[:envelope.PrefixLength(line)], []byte(finalStage)) {
 			return true
 		}
-		if isIndentedString(line) {
+		if isIndentedString(line) || !mayHoldEvent(line) {
 			continue
 		}
 		var found *reading
 		line = bytes.TrimSpace(line)
 		newRecordReader(func(r *reading) { found = r }, func(error) { found = &reading{form: incomplete} }).line(undecorated(line))
 		if found != nil && found.form != damaged {
-			return !bytes.Equal(found.text, line[envelope.PrefixLength(line):]) || bytes.IndexByte(line, '\x1b') >= 0
+			return !bytes.Equal(found.text, line[envelope.PrefixLength(line):])
 		}
 	}
 	return false

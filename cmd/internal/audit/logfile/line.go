@@ -32,9 +32,11 @@ const (
 // A lineCell is a JSON value in a line, with the name in label=value if it has one.
 type lineCell struct{ label, value []byte }
 
+func hasColor(text []byte) bool { return bytes.IndexByte(text, '\x1b') >= 0 }
+
 // undecorated removes color codes and the labels of logcli.
 func undecorated(line []byte) []byte {
-	if line = bytes.TrimSpace(line); bytes.IndexByte(line, '\x1b') >= 0 {
+	if line = bytes.TrimSpace(line); hasColor(line) {
 		line = colorCode.ReplaceAll(line, nil)
 	}
 	return line[len(lokiLabels.Find(line[:min(len(line), 2<<10)])):]

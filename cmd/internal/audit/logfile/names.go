@@ -4,7 +4,10 @@ package logfile
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 var (
@@ -15,6 +18,10 @@ var (
 	auditField = regexp.MustCompile(`auditid$|objectref|requesturi$|stagetimestamp$|protopayload`)
 	// lineField matches the folded names under which log stores keep the original line.
 	lineField = regexp.MustCompile(`^(message|msg|log|logs|line|raw|body|content|textpayload|(event)?original)$`)
+	// clientColumn matches the start of a flattened name that ends with a key which a client chose.
+	clientColumn = regexp.MustCompile(`(?i)^[\w.@]*((request|response)_?object|payload[._](request|response)|annotations|extra)[._]`)
+	// recordKey matches an index, or a name that starts with a UUID.
+	recordKey = regexp.MustCompile(`^(\d+$|[[:xdigit:]]{8}(-[[:xdigit:]]{4}){4})`)
 	// identifier matches the field by which an event or a Cloud Logging entry is recognized, after the prefix of its fields.
 	identifier = regexp.MustCompile(`^(.*?)(?:(auditid)|protopayload(?:auditlog)?(?:methodname)?)$`)
 )
@@ -50,7 +57,7 @@ func fold(name string) string {
 }
 
 func classify(raw string) *fieldName {
-	folded := fold(raw)
+	folded := fold(zoneSuffix.ReplaceAllString(raw, ""))
 	name := &fieldName{raw: raw, folded: folded, isEventField: eventField.MatchString(folded)}
 	if at := auditField.FindStringIndex(folded); at != nil {
 		name.isAuditField, name.siblingPrefix = true, folded[:at[0]]
@@ -82,17 +89,19 @@ func (c nameCache) get(raw []byte) *fieldName {
 
 // isHeader reports whether cells name the column of an audit ID, of a Cloud Logging method or of the original line.
 func isHeader(cells []string) bool {
-	for _, cell := range cells {
-		if len(cell) > 256 || strings.Contains(cell, `{"`) {
-			return false
-		}
+	isValue := func(cell string) bool {
+		return (len(cell) > 256 || strings.Contains(cell, `{"`)) && !clientColumn.MatchString(cell)
 	}
-	for _, cell := range cells {
-		if name := classify(cell); name.identifies != 0 || lineField.MatchString(name.folded) {
-			return true
-		}
-	}
-	return false
+	return !slices.ContainsFunc(cells, isValue) && hasName(cells, func(n *fieldName) bool { return n.identifies != 0 || lineField.MatchString(n.folded) })
+}
+
+func hasName(names []string, matches func(*fieldName) bool) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return matches(classify(name)) })
+}
+
+// isKeyedRecord reports whether a member is a record under its index or its audit ID.
+func isKeyedRecord(name string, value []byte) bool {
+	return recordKey.MatchString(name) || name != "" && name == jsonscan.Text(value, "auditID")
 }
 
 func isIndex(name string) bool { return name != "" && strings.Trim(name, "0123456789") == "" }

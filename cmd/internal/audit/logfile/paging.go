@@ -30,6 +30,10 @@ var (
 	pagePiece    = regexp.MustCompile(`"([^"]+)"\s*:\s*("[^"]*"|[\w.]+|\{)|[{}]`)
 	recordsStart = regexp.MustCompile(`"(items|records|events|entries)"\s*:\s*\[`)
 	pageBreak    = regexp.MustCompile(`\}\s*,?\s*\{`)
+
+	// numberedFile captures the parts of a path around the last number in its name.
+	numberedFile = regexp.MustCompile(`^(.*?)(\d+)([^\d/\\]*)$`)
+	datedFile    = regexp.MustCompile(`20\d\d-?\d\d(-?\d\d([T_]\d\d)?)?[^\d/\\]*$`)
 )
 
 const deepestPageMember = 3
@@ -43,16 +47,33 @@ type paging struct {
 	numbers   map[int64]bool  // of the pages
 	offsets   map[int64]bool  // of the pages
 	limit     int64           // the largest page size, if known
-	matched   int64           // the sum of Logs Insights' totals, whose results are not paged
+	matched   int64           // the sum of Logs Insights' totals, one for each query
 	hasToken  bool            // the last page names a next one
 	hasLimit  bool
 	isPartial bool
+	isPaged   bool
+	// GetLogEvents always returns a token, and ends with an empty page that repeats it.
+	forwardToken string
+	forwardRows  int64 // up to that token
+}
+
+func newPaging() paging {
+	return paging{totals: map[int64]int64{}, numbers: map[int64]bool{}, offsets: map[int64]bool{}}
+}
+
+// page notes a page whose rows have been counted.
+func (p *paging) page(object []byte) {
+	matched := p.matched
+	if p.members(object, "", 0); p.hasToken { // the query's last page has its total too
+		p.matched = matched
+	}
+	p.isPaged = true
 }
 
 // members notes those of a page, down to a small depth.
 func (p *paging) members(object []byte, path string, depth int) {
 	for name, value := range jsonscan.Members(object) {
-		if value[0] == '{' && depth < deepestPageMember {
+		if value[0] == '{' && depth < deepestPageMember && !isKeyedRecord(string(name), value) {
 			p.members(value, path+fold(string(name)), depth+1)
 		} else if value[0] != '{' && value[0] != '[' {
 			p.note(path+fold(string(name)), unquote(value))
@@ -65,20 +86,23 @@ func (p *paging) note(path, value string) {
 	count, isCount := int64(number), err == nil && number >= 0
 	p.hasLimit = p.hasLimit || limitPath.MatchString(path)
 	switch {
+	case path == "nextforwardtoken" && !isPlaceholder(value):
+		p.hasToken = value != p.forwardToken || p.rows > p.forwardRows
+		p.forwardToken, p.forwardRows = value, p.rows
 	case tokenPath.MatchString(path):
 		p.hasToken = p.hasToken || !isPlaceholder(value)
 	case isCount && strings.HasSuffix(path, "recordsmatched"):
 		p.matched += count
 	case isCount && totalPath.MatchString(path):
-		p.add(paging{totals: map[int64]int64{count: 1}}, false)
+		p.totals[count]++
 	case isCount && offsetPath.MatchString(path):
 		if p.reach = max(p.reach, count+p.pageRows); p.hasLimit || len(p.offsets) == 0 { // a queue has too many to keep
-			p.add(paging{offsets: map[int64]bool{count: true}}, false)
+			p.offsets[count] = true
 		}
 	case isCount && limitPath.MatchString(path):
 		p.limit = max(p.limit, count)
 	case isCount && numberPath.MatchString(path):
-		p.add(paging{numbers: map[int64]bool{count: true}}, false)
+		p.numbers[count] = true
 	case partialValue.MatchString(path + "=" + value):
 		p.isPartial = true
 	}
@@ -89,7 +113,7 @@ func (p *paging) textLine(line []byte) {
 	label, rest, _ := bytes.Cut(line, []byte{'\t'})
 	switch string(label) {
 	case "EVENTS":
-		p.hasToken = false
+		p.hasToken, p.isPaged = false, true
 	case "NEXTTOKEN":
 		p.note("nexttoken", string(rest))
 	case "RESULTS":
@@ -110,8 +134,8 @@ func (p *paging) textLine(line []byte) {
 // between notes the text that is before, between or after the records of an envelope.Splitter.
 func (p *paging) between(text []byte) {
 	for i, part := range pageBreak.Split(string(text), -1) {
-		if i > 0 && recordsStart.MatchString(part) { // the next page
-			p.hasToken = false
+		if isNextPage := i > 0; recordsStart.MatchString(part) {
+			p.hasToken, p.isPaged = p.hasToken && !isNextPage, true
 		}
 		var parents []string
 		for _, piece := range pagePiece.FindAllStringSubmatch(part, -1) {
@@ -127,11 +151,8 @@ func (p *paging) between(text []byte) {
 	}
 }
 
-// add adds a section of the input.
+// add adds a section of the input, or the next file.
 func (p *paging) add(section paging, isLast bool) {
-	if p.totals == nil {
-		p.totals, p.numbers, p.offsets = map[int64]int64{}, map[int64]bool{}, map[int64]bool{}
-	}
 	p.rows, p.matched, p.reach = p.rows+section.rows, p.matched+section.matched, max(p.reach, section.reach)
 	for total, pages := range section.totals {
 		p.totals[total] += pages
@@ -141,7 +162,34 @@ func (p *paging) add(section paging, isLast bool) {
 	p.limit = max(p.limit, section.limit)
 	p.hasLimit, p.isPartial = p.hasLimit || section.hasLimit, p.isPartial || section.isPartial
 	if isLast {
-		p.hasToken = section.hasToken
+		repeatsToken := section.rows == 0 && section.forwardToken != "" && section.forwardToken == p.forwardToken
+		p.hasToken, p.forwardToken, p.isPaged = section.hasToken && !repeatsToken, section.forwardToken, section.isPaged
+	}
+}
+
+// joinPages adds up the pages of files that have the same total, and whose names differ only in a number that is not a date.
+// The last file then speaks for all. Only the next number continues a token.
+func joinPages(results []*Result) {
+	series := map[string]map[int]*paging{}
+	for _, r := range results {
+		if name := numberedFile.FindStringSubmatch(r.Path); name != nil && r.paging.isPaged && !datedFile.MatchString(r.Path) {
+			key := fmt.Sprint(name[1], slices.Sorted(maps.Keys(r.paging.totals)), name[3])
+			if series[key] == nil {
+				series[key] = map[int]*paging{}
+			}
+			number, _ := strconv.Atoi(name[2]) // it saturates
+			series[key][number], r.paging.rows = &r.paging, max(r.paging.rows, r.Events)
+		}
+	}
+	for _, files := range series {
+		numbers := slices.Sorted(maps.Keys(files))
+		for i, number := range numbers[1:] {
+			earlier, later := files[numbers[i]], files[number]
+			if skipsFile := earlier.hasToken && number > numbers[i]+1; !skipsFile && !earlier.isPartial {
+				earlier.add(*later, true)
+				*earlier, *later = paging{}, *earlier
+			}
+		}
 	}
 }
 

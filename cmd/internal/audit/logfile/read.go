@@ -28,6 +28,8 @@ type Summary struct {
 	AKS      bool // a file holds AKS's diagnostic records
 	// Clusters are those that the export names and --cluster selects, sorted.
 	Clusters []string
+	// Unidentified are the skipped files that show no sign of events, but are not known to be something else.
+	Unidentified []string
 	// Incomplete must be returned after the answer: a part of the input that matters was unreadable.
 	Incomplete error
 
@@ -147,6 +149,9 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 	s.isDamaged, s.isPartial = s.isDamaged || r.isDamaged(), s.isPartial || cause != ""
 	if err := r.NotAnAuditLog(); err != nil && r.InDirectory && r.Relevant == 0 {
 		warn("Skipped %s: %s.", printable.Name(r.Path), err)
+		if r.suspicion == unidentified {
+			s.Unidentified = append(s.Unidentified, r.Path)
+		}
 		return nil
 	} else if err != nil && r.Relevant > 0 && r.isReadByRecord() {
 		return fmt.Errorf("no Kubernetes audit event was read: %s. %s", r.Cause, Hint)
@@ -162,6 +167,12 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 		}
 		if r.Shape.Format == envelope.GKE || r.hasEntries {
 			warn("GKE entries do not show impersonation, dry runs or selectors, and include reads only if Data Access logs are enabled.")
+		}
+		if r.isAKSAudit {
+			warn("The AKSAudit table has no impersonated users, so a request through a proxy shows only the proxy.")
+		}
+		if r.isWindows1252 {
+			warn("%s is not valid UTF-8, and was read as Windows-1252.", printable.Name(r.Path))
 		}
 	}
 	if r.Err == nil && r.Relevant > 0 {

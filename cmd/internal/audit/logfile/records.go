@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -28,21 +29,27 @@ type recordReader struct {
 	refused func(error)
 
 	paging
-	forgery forgery
-	// hasUnread is true if a record without an event has encoded data or a request for Secrets.
-	hasUnread bool
+	signs
 	results   int64 // calls of found and refused
 	stopped   bool  // by a callback
 	names     nameCache
 }
 
 func newRecordReader(found func(*reading), refused func(error)) *recordReader {
-	return &recordReader{found: found, refused: refused, names: nameCache{}}
+	return &recordReader{found: found, refused: refused, names: nameCache{}, paging: newPaging()}
 }
 
 func (r *recordReader) refuse(err error) {
 	r.results++
 	r.refused(err)
+}
+
+// refuseRecord refuses what may also be a record of another kind of log.
+func (r *recordReader) refuseRecord(err error, text []byte) {
+	if r.lookalikes == r.results && suspicionOf(text) != showsEvents {
+		r.lookalikes++
+	}
+	r.refuse(err)
 }
 
 // record reads one whole JSON value.
@@ -74,16 +81,16 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		s.readings = append(s.readings, s.fragments...)
 	}
 	if len(s.readings) > 0 {
-		r.forgery.hasBrokenRow = r.forgery.hasBrokenRow || slices.ContainsFunc(s.readings, reading.hasMultilineName)
+		r.hasBrokenRow = r.hasBrokenRow || slices.ContainsFunc(s.readings, reading.hasMultilineName)
 		if chosen, err := choose(s.readings, r.names); err != nil {
-			r.refuse(err)
+			r.refuseRecord(err, text)
 		} else {
 			r.results++
 			r.found(&chosen)
 		}
 		return
 	}
-	r.forgery.add(forgery{agentPlaces: s.agentPlaces})
+	r.addAgentPlaces(s.agentPlaces...)
 	before, rowsBefore, hadToken := r.results, r.rows, r.hasToken
 	r.hasToken = false            // if this is a page, it is the one that the token named
 	var longest, withEvents int64 // lengths of lists; one without events can be a histogram or a schema
@@ -104,17 +111,17 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	hasEvents := r.results > before
 	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
 		r.rows, r.pageRows = max(r.rows, rowsBefore+cmp.Or(withEvents, longest)), withEvents
-		r.members(text, "", 0)
+		r.page(text)
 	} else if !hasEvents {
 		r.hasToken = hadToken
 		if at.depth == 0 && len(membersOf(text, r.names)) == 1 { // Cloud Logging omits an empty list
-			r.members(text, "", 0)
+			r.page(text)
 		}
 	}
 	switch {
 	case hasEvents, s.isOtherService:
 	case s.hasAuditFields:
-		r.refuse(errNoEvent)
+		r.refuseRecord(errNoEvent, text)
 	case hasEncodedData(text), secretPath.Match(text) && !ownMessage.Match(text):
 		r.hasUnread = true
 	}
@@ -165,6 +172,8 @@ func (r *rowReader) read(element []byte) {
 	switch {
 	case cells == nil:
 		r.record(element, r.origin)
+	case len(cells) > widestRow:
+		r.refuse(fmt.Errorf("a table in JSON must have at most %d columns", widestRow))
 	case len(cells) != len(r.columns):
 		r.refuse(errRowWidth)
 	default:

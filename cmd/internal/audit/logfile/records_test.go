@@ -35,7 +35,7 @@ func TestStreamCrossesItsWindow(t *testing.T) {
 	require.NoError(t, reader.stream(iotest.HalfReader(strings.NewReader(text))))
 	require.NoError(t, refusal)
 	require.Equal(t, events, found)
-	require.Equal(t, paging{rows: events + 1, totals: map[int64]int64{99: 1}, numbers: map[int64]bool{}, offsets: map[int64]bool{}, hasToken: true}, reader.paging)
+	require.Equal(t, paging{rows: events + 1, totals: map[int64]int64{99: 1}, numbers: map[int64]bool{}, offsets: map[int64]bool{}, hasToken: true, isPaged: true}, reader.paging)
 	require.ErrorIs(t, reader.stream(io.MultiReader(strings.NewReader("{}"), iotest.ErrReader(os.ErrClosed))), os.ErrClosed)
 	require.ErrorIs(t, reader.stream(strings.NewReader(strings.Repeat(`{"a":`, 1000))), errTooDeep)
 }
@@ -174,16 +174,33 @@ func TestUnfoldedSuffix(t *testing.T) {
 }
 
 func TestParseTime(t *testing.T) {
-	for _, text := range []string{
-		"2026-05-04T08:00:00Z", "2026-05-04 08:00:00.000", "2026/05/04 08:00:00 UTC", "2026-05-04 10:00:00+02", "2026-05-04 10:00:00 +0200",
-		"1777881600", "1777881600.0", "1777881600000", "1777881600000000000",
+	want := time.Date(2026, 5, 14, 20, 0, 0, 0, time.UTC)
+	for column, texts := range map[string][]string{
+		"time": {
+			"2026-05-14T20:00:00Z", "2026-05-14 20:00:00.000", "2026/05/14 20:00:00 UTC", "2026-05-14 22:00:00+02", "2026-05-15 01:00:00 +0500",
+			"1778788800", "1778788800.0", "1778788800000", "1778788800000000000",
+			"5/14/2026 8:00:00 PM", "14/05/2026 20:00:00", "14.05.2026 20:00:00,000", "14-May-2026 20:00:00", "5/14/2026, 8:00:00 PM UTC",
+		},
+		"time [UTC]":        {"5/14/2026, 8:00:00.000 PM", "14/5/2026, 8:00:00\u202fpm", "May 14, 2026 @ 20:00:00.000", "2026-05-14 20:00:00"},
+		"time [Local Time]": {"2026-05-14 22:00:00+02:00"},
 	} {
-		got, ok := parseTime(text)
-		require.True(t, ok && got.Equal(start), "%s: %s", text, got)
+		for _, text := range texts {
+			t.Run(text, func(t *testing.T) {
+				got, err := parseTime(text, column)
+				require.NoError(t, err)
+				require.Equal(t, want, got)
+			})
+		}
 	}
-	for _, text := range []string{"04/05/2026 08:00:00", "2026-05-04", "46146.33", "2026-05-04 08:00:00 CEST", "00:00.0"} {
-		_, ok := parseTime(text)
-		require.False(t, ok, text)
+	for text, want := range map[string]error{
+		"04/05/2026 08:00:00": errUnknownOrder, "05/05/2026 08:00:00": nil, "May 14, 2026 @ 20:00:00.000": errUnknownZone, "5/14/2026, 8:00:00 PM": errUnknownZone,
+		"2026-05-04": errNoTime, "46146.33": errNoTime, "2026-05-04 08:00:00 CEST": errNoTime, "00:00.0": errNoTime, "5/14/2026 20:00": errNoTime,
+		"14/14/2026 08:00:00": errNoTime, "-778788800": errNoTime, "17787888000": errNoTime, "9999999999": errNoTime,
+	} {
+		t.Run(text, func(t *testing.T) {
+			_, err := parseTime(text, "time")
+			require.Equal(t, want, err)
+		})
 	}
 }
 

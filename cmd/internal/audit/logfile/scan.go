@@ -101,24 +101,42 @@ type Result struct {
 	clusters  map[string]bool
 	table     *dialect
 	paging    paging
-	forgery   forgery
-	sample    []byte // the start of the text, until that has been read
-
-	hasEntries bool // of Cloud Logging
-	hasTraces  bool // of audit events, at a start in which none was found
-	hasUnread  bool // records without an event that may hide one
+	signs
+	sample     []byte    // the start of the text, until that has been read
+	suspicion  suspicion // of a start in which no event was found
 	logsLeases bool
+}
+
+// signs are what the records of an input show about it.
+type signs struct {
+	hasEntries    bool  // of Cloud Logging
+	isAKSAudit    bool  // the table of Log Analytics
+	isWindows1252 bool  // a table is not valid UTF-8
+	hasUnread     bool  // a record without an event has encoded data or a request for Secrets
+	lookalikes    int64 // refused records that share only the name of a field with events
+
+	agentPlaces       []string // where records without an event have a user agent
+	hasUnquotedFields bool     // fields are exported as text in which a line break starts a record
+	hasBrokenRow      bool     // a row has the wrong width, or the name of its object has a line break
+}
+
+func (s *signs) merge(other signs) {
+	s.hasEntries, s.isAKSAudit = s.hasEntries || other.hasEntries, s.isAKSAudit || other.isAKSAudit
+	s.isWindows1252, s.hasUnread = s.isWindows1252 || other.isWindows1252, s.hasUnread || other.hasUnread
+	s.hasUnquotedFields, s.hasBrokenRow = s.hasUnquotedFields || other.hasUnquotedFields, s.hasBrokenRow || other.hasBrokenRow
+	s.lookalikes += other.lookalikes
+	s.addAgentPlaces(other.agentPlaces...)
 }
 
 // unread says why the input may lack events although nothing in it is damaged, and what to do. Otherwise it returns "".
 func (r *Result) unread() (cause, remedy string) {
 	if shortfall := r.paging.shortfall(r.Events); shortfall != "" {
-		return shortfall, "Export the whole result, or join its pages in one file."
+		return shortfall, "Export the whole result, in one file or in numbered files."
 	}
 	if r.isStrayLink {
 		return "is a link to something that is not in the input", "Add its target, or leave the link out."
 	}
-	if r.hasUnread || r.hasTraces && r.Events == 0 {
+	if r.hasUnread || r.suspicion == showsEvents && r.Events == 0 {
 		return "may hold audit events in a form that was not read", "Export them as JSON or CSV, or leave the file out."
 	}
 	return "", ""
@@ -179,9 +197,13 @@ func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 	}()
 	select {
 	case <-done:
+		joinPages(s.results)
 		results := make([]Result, len(s.results))
 		for i, r := range s.results {
 			r.Err = cmp.Or(r.forgeable(), r.Err)
+			if r.InDirectory && r.Events == 0 {
+				r.Relevant -= r.lookalikes
+			}
 			results[i] = *r
 		}
 		return results, ctx.Err()
@@ -191,7 +213,7 @@ func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 }
 
 func (s *scan) newResult(input Input) *Result {
-	r := &Result{Input: input, clusters: map[string]bool{}}
+	r := &Result{Input: input, clusters: map[string]bool{}, paging: newPaging()}
 	s.results = append(s.results, r)
 	return r
 }

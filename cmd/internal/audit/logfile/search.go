@@ -108,12 +108,13 @@ func (s *search) object(object []byte, at origin) {
 	if i := slices.IndexFunc(members, func(m member) bool { return m.name.isOwnField && hasValue(m.value) }); i >= 0 && len(s.readings) == first {
 		s.fragments = append(s.fragments, reading{origin: at, form: incomplete, err: errNoEvent, members: members, prefix: members[i].name.siblingPrefix})
 	}
+	isList := len(members) > 0 && isKeyedRecord(members[0].name.raw, members[0].value) && len(s.readings) == first
 	for _, m := range members {
 		switch {
+		case isList && isKeyedRecord(m.name.raw, m.value):
+			s.lists = append(s.lists, recordList{origin: at.copyOf(m.value), array: slices.Concat([]byte("["), m.value, []byte("]"))})
 		case m.name.isEventField:
 			s.hasAuditFields = s.hasAuditFields || hasValue(m.value) && (m.name.isAuditField || len(s.readings) == 0 && mayHoldEvent(m.value))
-		case isIndex(m.name.raw) && isIndex(members[0].name.raw): // a list that has its indexes for names
-			s.lists = append(s.lists, recordList{origin: at.copyOf(m.value), array: slices.Concat([]byte("["), m.value, []byte("]"))})
 		case m.value[0] == '[' && isRows(m.name):
 			s.array(m.value, at.child("."+m.name.raw), columns)
 		case m.value[0] == '{', m.value[0] == '[', mayHoldEvent(m.value), isUserAgent(m.value):
@@ -168,10 +169,12 @@ func (s *search) array(array []byte, at origin, columns []string) {
 	}
 }
 
+func isFinalStage(cell []byte) bool { return string(cell) == `"`+finalStage+`"` }
+
 // cells searches a row without names. If the row itself is an event, any cell may be one that a client chose.
 func (s *search) cells(cells [][]byte, at origin) {
 	for _, cell := range cells {
-		if string(cell) == `"`+finalStage+`"` {
+		if isFinalStage(cell) {
 			s.err = errUnnamedCells
 		}
 		s.value(cell, at)

@@ -37,7 +37,7 @@ type section struct {
 	clusters bool   // a record has named one
 	place    string // where the record reader last found an event
 
-	hasOriginals, hasEntries bool // among the readings
+	hasOriginals bool // among the readings
 
 	undelivered []clusterEvent
 }
@@ -155,12 +155,13 @@ func (c *section) finish(isLast bool) {
 	r := c.result
 	r.Add(c.Counts)
 	r.paging.add(c.records.paging, isLast)
-	r.forgery.add(c.records.forgery)
+	r.merge(c.records.signs)
 	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
-	r.hasEntries = r.hasEntries || c.hasEntries
-	r.hasUnread = r.hasUnread || c.records.hasUnread
 	if c.first {
-		r.hasTraces, r.sample = c.Events == 0 && mayHoldEvents(r.sample), nil
+		if c.Events == 0 {
+			r.suspicion = suspicionOf(r.sample)
+		}
+		r.sample = nil
 	}
 }
 
@@ -218,7 +219,7 @@ func (c *section) isIntactLine(line []byte) bool {
 	switch c.result.Shape.Format {
 	case envelope.Plain:
 	case Text:
-		return wrapsIntact(Text, line)
+		return !hasColor(line) && wrapsIntact(Text, line) // a color code can split a word
 	default:
 		return c.isIntactRecord(line) && isOneValue(line)
 	}
@@ -265,7 +266,7 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 		c.records.textLine(line)
 		isOtherField := bytes.HasPrefix(line, []byte(insightsField)) && !bytes.HasPrefix(line, []byte(insightsMessage))
 		if isOtherField && !bytes.HasPrefix(line, []byte(insightsField+"@")) { // those with @ are the store's own
-			c.records.forgery.hasUnquotedFields = true
+			c.records.hasUnquotedFields = true
 		}
 		if c.extractor.Lines++; isOtherField || c.records.line(line) {
 			return
@@ -287,7 +288,9 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 func (c *section) found(r *reading) {
 	const mostPlaces = 3
 	c.enter(r.cluster)
-	c.hasEntries, c.hasOriginals = c.hasEntries || r.isEntry, c.hasOriginals || r.form == original
+	c.hasOriginals = c.hasOriginals || r.form == original
+	isAKSColumn := func(m member) bool { return strings.HasSuffix(m.name.folded, "stagereceivedtime") }
+	c.records.merge(signs{hasEntries: r.isEntry, isAKSAudit: slices.ContainsFunc(r.members, isAKSColumn)})
 	before := c.extractor.Events
 	switch {
 	case r.form != damaged:
@@ -435,7 +438,7 @@ func (c *section) deliver() {
 
 func (c *section) problem(p ingest.Problem) {
 	if isUserAgent(p.Text) {
-		c.records.forgery.add(forgery{agentPlaces: []string{origin{}.path()}})
+		c.records.addAgentPlaces(origin{}.path())
 	}
 	isRelevant := c.mayHide(p)
 	if c.Unreadable++; isRelevant {

@@ -43,6 +43,7 @@ func columnsAmong(members []member) (columns []string) {
 }
 
 // cellsOf returns the cells of a row that is an array, or that has the layout of Athena or BigQuery. Otherwise it returns nil.
+// It stops after one cell more than widestRow.
 func cellsOf(row []byte) (cells [][]byte) {
 	for name, value := range jsonscan.Members(row) {
 		if string(name) != "Data" && string(name) != "f" {
@@ -55,7 +56,7 @@ func cellsOf(row []byte) (cells [][]byte) {
 			cell = inner
 		}
 		if cells = append(cells, cell); len(cells) > widestRow {
-			return nil
+			break
 		}
 	}
 	return cells
@@ -103,7 +104,7 @@ func pairsAsObject(array []byte) []byte {
 				return nil
 			}
 		}
-		if !isString(name) || len(names) == widestRow {
+		if !isString(name) || len(names) == widestRow && !isHeader(names) {
 			return nil
 		}
 		if typed := jsonscan.Get(value, "stringValue", "intValue"); typed != nil {
@@ -123,6 +124,9 @@ func pairsAsObject(array []byte) []byte {
 // returns nil.
 func unnamedCells(array []byte) [][]byte {
 	cells := cellsOf(array)
+	if len(cells) > widestRow && !slices.ContainsFunc(cells, isFinalStage) {
+		return nil
+	}
 	lines := 0
 	for _, cell := range cells {
 		switch {

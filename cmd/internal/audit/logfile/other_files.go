@@ -1,0 +1,62 @@
+package logfile
+
+// Files in which no event is found.
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+
+	"github.com/mintlog/mintlog/ingest/envelope"
+)
+
+var (
+	// auditTrace matches what the audit logs of any product and layout have.
+	auditTrace = regexp.MustCompile(`(?i)audit[_ ]?id|proto_?payload|object_?ref[._"]|stage_?timestamp|io\.k8s\.core\.v1\.\w+\.(get|list)| AUDIT: id=`)
+	// unrelatedBinary matches images, programs and the metadata that macOS adds to directories and archives.
+	unrelatedBinary = regexp.MustCompile(`^(?s:.PNG|.ELF|.{6}JFIF|\x00\x05\x16\x07|\x00\x00\x00\x01Bud1)`)
+	// unrelatedText matches an audit policy, and the empty page that ends an export.
+	unrelatedText = regexp.MustCompile(`(?m)^kind: *Policy|\A\{\s*"(events|results|entries)":\s*\[\]`)
+	// ownResult matches the start of the JSON, the CSV and the tables of who and exposure.
+	ownResult = regexp.MustCompile(`^(\{\s*"time": ?"[^"]*",\s*("firstTime"|"namespace": ?"[^"]*",\s*"credential")|\{\s*"(user|token)": ?"[^"]*",\s*"rows"|` +
+		`TIME,FIRST,COUNT,|TIME,NAMESPACE,CREDENTIAL,|ACTION,KIND,NAMESPACE,|(WRITES|READS|ROTATE|CHECK)\r?\n|(Found n|N)othing to rotate)`)
+
+	errWorkbook = errors.New("an xlsx workbook; save its sheet as CSV")
+)
+
+// A suspicion says whether text in which no event was found has some in a form that cannot be read.
+type suspicion int
+
+const (
+	unrelated suspicion = iota
+	unidentified
+	showsEvents
+)
+
+func suspicionOf(text []byte) suspicion {
+	isDatabase := bytes.HasPrefix(text, []byte("SQLite format 3")) // such as a shipper's positions; its text is not compressed
+	switch {
+	case unrelatedBinary.Match(text):
+		return unrelated
+	case bytes.IndexByte(text, 0) >= 0 && !isDatabase:
+		return showsEvents
+	case ownMessage.Match(text) && !bytes.Contains(text, []byte(envelope.EventStart)):
+		return unrelated
+	case auditTrace.Match(text), secretPath.Match(text), hasEncodedData(text):
+		return showsEvents
+	case unrelatedText.Match(text):
+		return unrelated
+	}
+	return unidentified
+}
+
+// describeUnsearched names a file that must not be searched for events, or returns "". A result quotes what clients sent.
+func describeUnsearched(head []byte) (string, suspicion) {
+	switch {
+	case bytes.HasPrefix(head, []byte("PAR1\x15")):
+		return `Parquet; convert it with duckdb -c "COPY (FROM 'FILE.parquet') TO 'FILE.json'"`, showsEvents
+	case ownResult.Match(head) && !bytes.Contains(head, []byte("\n"+envelope.EventStart)):
+		return "a result of who or exposure", unrelated
+	}
+	return "", unrelated
+}
