@@ -26,6 +26,7 @@ type Account struct {
 	Writers                      []attribution.Actor
 	NotApplied                   bool
 	Waiting                      string // why the application has not applied it, if it says
+	EngineSilent                 bool   // the application does not report whether it has applied a password
 
 	HasOutOfBandFinding bool // at any revision
 }

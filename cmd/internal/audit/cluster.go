@@ -46,6 +46,12 @@ type View interface {
 	CanExist(namespace, name string) bool
 }
 
+// Declarations is a View that also knows which accounts are declared.
+type Declarations interface {
+	// CheckServed fails unless List shows every declared login. An empty namespace is any.
+	CheckServed(ctx context.Context, namespace string) error
+}
+
 // A ForbiddenError is a refusal by Kubernetes.
 type ForbiddenError struct{ Err error }
 

@@ -59,6 +59,11 @@ func ref(resource, namespace, name string) event.ObjectRef {
 	return event.ObjectRef{APIGroup: group, Resource: resource, Subresource: subresource, Namespace: namespace, Name: name}
 }
 
+// untilEnd limits a question to the period of a script.
+var untilEnd = "--until=" + at(1).Add(30*time.Second).Format(time.RFC3339)
+
+const oldLog = "Not covered: .*the log ended.*\nCovered"
+
 var smtp = secretRef("shop", "smtp")
 
 func TestIdentity(t *testing.T) {
@@ -72,9 +77,9 @@ func TestIdentity(t *testing.T) {
 	}
 	const rotate = `\AROTATE\nshop +secret/smtp .*\n`
 	for arguments, want := range map[string]string{
-		"serviceaccount/deployer -n shop":     rotate + "Covered",
-		"shop/deployer":                       rotate + "Covered",
-		"arn:aws:iam::111122223333:user/omar": rotate + "Covered",
+		"serviceaccount/deployer -n shop":     rotate + oldLog,
+		"shop/deployer":                       rotate + oldLog,
+		"arn:aws:iam::111122223333:user/omar": rotate + oldLog,
 		"oidc:marianne@x.org":                 rotate + `CHECK\n- +user/oidc:Marianne@x.org .*similar name`,
 		"serviceaccount/deployer":             `incomplete.\nNot covered: .*Did you mean billing/deployer or shop/deployer\?`,
 		"marianne@x.org":                      `incomplete.\nNot covered: .*Did you mean oidc:Marianne@x.org or oidc:marianne@x.org\?`,
@@ -145,7 +150,7 @@ func TestTornEventOfAnUnknownSender(t *testing.T) {
 			require.NoError(t, os.WriteFile(path, []byte(s.log(t)+line[:strings.Index(line, end)+len(end)]+"\n"), 0o600))
 			var out bytes.Buffer
 			c := Command(nil)
-			c.SetArgs([]string{"marianne", "--log", path})
+			c.SetArgs([]string{"marianne", "--log", path, untilEnd})
 			c.SetOut(&out)
 			c.SetErr(&out)
 			assert.Equal(t, isClear, c.Execute() == nil, out.String())
@@ -201,6 +206,8 @@ func TestRoutes(t *testing.T) {
 		{"create", "credentials.credentials.cozystack.io/mint", 201, "?dryRun=All", ""},
 		{"create", "widgets.example.org", 403, "", ""},
 		{"create", "widgets.example.org", 201, "?dryRun=All", ""},
+		{"get", tenantSecrets, 200, "", "cozystack.io/x +get .*values of Secrets"},
+		{"get", tenantSecrets, 403, "", ""},
 		{"get", "pods/log", 200, "", ""},
 		{"delete", "pods", 200, "", ""},
 		{"patch", "deployments.apps/scale", 200, "", ""},
@@ -210,9 +217,9 @@ func TestRoutes(t *testing.T) {
 		t.Run(fmt.Sprint(c.verb, " ", c.resource, " ", c.code), func(t *testing.T) {
 			var s script
 			s.send(jane, c.verb, ref(c.resource, "shop", "x"), c.code, c.query)
-			out, err := offline(t, s.log(t), "jane", "--exit-code")
+			out, err := offline(t, s.log(t), "jane", "--exit-code", untilEnd)
 			require.NoError(t, err)
-			if _, err = offline(t, s.log(t), "jane", "--strict"); c.want == "" {
+			if _, err = offline(t, s.log(t), "jane", "--strict", untilEnd); c.want == "" {
 				assert.NoError(t, err)
 				assert.Regexp(t, `\ANothing to rotate.`, out)
 			} else {
@@ -244,6 +251,32 @@ func TestWritesAfterARead(t *testing.T) {
 	}
 }
 
+func TestWriters(t *testing.T) {
+	controller, proxy := sender{user: "system:serviceaccount:eso:sync"}, sender{user: "system:serviceaccount:auth:proxy", as: "ann"}
+	for name, c := range map[string]struct {
+		writers []sender
+		want    string
+	}{
+		"a controller":                {[]sender{controller}, "eso:sync; probably unchanged"},
+		"a person, then a controller": {[]sender{ops, controller}, "eso:sync\n"},
+		"a person through a proxy":    {[]sender{proxy}, "auth:proxy, acting as ann\n"},
+		"a person in a shared role":   {[]sender{{user: "admin", session: "ann"}}, "admin, acting as ann\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s script
+			s.send(jane, "update", smtp, 200, "")
+			for _, writer := range c.writers {
+				s.send(writer, "update", smtp, 200, "")
+			}
+			out, err := offline(t, s.log(t), "jane", "--exit-code")
+			require.NoError(t, err)
+			assert.Regexp(t, `\ACHECK\nshop +secret/smtp .* written .*`+c.want, out)
+			row, last := rowsIn(t, s.log(t), nil, "jane")[object{Secret, "shop", "smtp"}], c.writers[len(c.writers)-1]
+			assert.Equal(t, []string{last.user, last.as + last.session}, []string{row.ChangedBy, row.ChangedFor})
+		})
+	}
+}
+
 func TestFieldManagersThatKeepTheValue(t *testing.T) {
 	for _, manager := range []string{"helm", "helm-controller", "kubectl-label", "kubectl-annotate"} {
 		var s script
@@ -263,7 +296,7 @@ func TestHelmReleases(t *testing.T) {
 	s.send(ops, "update", revision(9), 200, "")
 	s.send(ops, "delete", revision(9), 200, "")
 	out, _ := offline(t, s.log(t), "jane")
-	assert.Regexp(t, `\AROTATE\nshop +Helm release web +listed .* holds its values and rendered Secrets\nCovered`, out)
+	assert.Regexp(t, `\AROTATE\nshop +Helm release web +listed .* holds its values and rendered Secrets\n`+oldLog, out)
 	s.send(ops, "delete", revision(10), 200, "")
 	out, _ = offline(t, s.log(t), "jane")
 	assert.Regexp(t, `\ACHECK\nshop +Helm release web +listed .* deleted `, out)
@@ -389,9 +422,9 @@ func TestSwitchedLogins(t *testing.T) {
 		byPlugin("update", target)
 		byPlugin("create", credentialRef("shop", "queue.app", "mint"))
 		expect(t, "jane", `\AROTATE\nshop +secret/orders-db .*switched from an unknown login`)
-		expect(t, "ops", `switch OTHER_LOGIN db.green .*\n.* mint queue.app -n shop --unless-switched\n`)
+		expect(t, "ops", `db.green .*needs the pair of logins(?s:.*)passwords:\n.* mint queue.app -n shop --unless-switched\n`)
 		for format, want := range map[string]string{
-			"csv":  `mint queue.app -n shop,.*mint queue.app -n shop --unless-switched\n`,
+			"csv":  `mint queue.app -n shop,.*mint queue.app -n shop --unless-switched,\n`,
 			"json": `(?s)"command": ?"[^"]*mint queue.app -n shop".*"safeCommand": ?"[^"]*mint queue.app -n shop --unless-switched"`,
 		} {
 			out, _ := offline(t, s.log(t), "ops", "-o="+format)
@@ -414,10 +447,34 @@ func TestSwitchedLogins(t *testing.T) {
 		out, _ := run(logOf(t, s...), []*audit.Account{revoked}, "jane")
 		assert.Regexp(t, `\AROTATE\nshop +db.blue +read .*replaced, but not applied yet`, out)
 	})
+	t.Run("one client switches two Secrets at once", func(t *testing.T) {
+		s = nil
+		byPlugin("update", target)
+		byPlugin("create", credentialRef("shop", "db.blue", "mint"))
+		byPlugin("create", credentialRef("shop", "queue.blue", "mint"))
+		byPlugin("update", target)
+		out, _ := offline(t, s.log(t), "ops", "-o=json")
+		assert.Contains(t, out, "needs the pair of logins")
+		assert.NotContains(t, out, "kubectl credentials")
+	})
+	t.Run("the engine does not report its state", func(t *testing.T) {
+		s = nil
+		switchTo("db.blue", "create", loginNames[:]...)
+		s.send(jane, "get", target, 200, "")
+		expect(t, "jane", "a switch also needs --address or --settle")
+		for _, isSilent := range []bool{true, false} {
+			out, _ := run(logOf(t, s...), []*audit.Account{
+				{Namespace: "shop", Name: "db.blue", EngineSilent: true}, {Namespace: "shop", Name: "db.green", EngineSilent: isSilent},
+				{Namespace: "billing", Name: "db.green", EngineSilent: true},
+			}, "jane")
+			assert.Equal(t, isSilent, strings.Contains(out, "needs --address or --settle"), out)
+			assert.Equal(t, !isSilent, strings.Contains(out, command), out)
+		}
+	})
 	t.Run("only the mint is logged", func(t *testing.T) {
 		s = nil
 		s.send(jane, "create", credentialRef("shop", "db.blue", "mint"), 201, "").UserAgent = "kubectl-credentials/0.5.0 switch-target/orders-db"
-		expect(t, "jane", "switch OTHER_LOGIN db.blue --to-secret orders-db -n shop --leaked db.blue\n")
+		expect(t, "jane", `db.blue .*needs the pair of logins.*\nNot covered`)
 	})
 }
 
@@ -432,7 +489,7 @@ func TestContext(t *testing.T) {
 	records, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"2026-03-01T00:00:00.000Z", "2026-03-01T01:00:00.000Z", "192.0.2.0; 192.0.2.1", "k9s/1", jane.token, "", "env; sh -c 'cat /key'", "",
+		"2026-03-01T00:00:00.000Z", "2026-03-01T01:00:00.000Z", "192.0.2.0; 192.0.2.1", "k9s/1", jane.token, "", "env; sh -c 'cat /key'", "", "",
 	}, records[1][14:])
 	for _, format := range []string{"wide", "json"} {
 		out, _ = offline(t, s.log(t), "jane", "-o="+format)

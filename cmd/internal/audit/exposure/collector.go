@@ -63,6 +63,7 @@ type Collector struct {
 	subject      Subject
 	since, until time.Time
 	identity     identity
+	scope        scope
 	aliases      map[string]bool // usernames that the subject may share with others
 	tokens       issuedTokens
 	repeating    bool // everyone's events have been noted
@@ -84,6 +85,7 @@ type Collector struct {
 func NewCollector(subject Subject, since, until time.Time) *Collector {
 	return &Collector{
 		subject: subject, since: since, until: until, identity: newIdentity(), aliases: map[string]bool{},
+		scope:  scope{namespaces: map[string]bool{}, unexplained: map[object]bool{}},
 		tokens: issuedTokens{followed: map[string]bool{}, pending: map[string]string{}},
 		seen:   map[object]sight{}, maybeSeen: map[object]sight{}, contexts: map[object]*Context{},
 		everyone: histories{recent: map[object]history{}}, histories: map[object]history{},
@@ -108,8 +110,8 @@ func (c *Collector) Observe(e *event.Event) bool {
 	if !c.repeating {
 		c.noteEveryone(e)
 	}
-	actor := attribution.ActorOf(e)
-	if !c.sent(e) {
+	actor, isSubject := attribution.ActorOf(e), c.sent(e)
+	if c.noteScope(e, isSubject); !isSubject {
 		c.identity.compare(c.subject, append(iamNames(e), actor.User, actor.ActingAs, actor.Person)...)
 		if !c.repeating {
 			c.tokens.postpone(e)

@@ -63,7 +63,8 @@ ROTATE has passwords that are still in use, and Secrets that show no sign of a
 new value. CHECK has Secrets that were written or deleted since, lists, passwords
 whose holder is unknown, similar names, and every other write or connection
 that is not known to be harmless. A line that starts with "Not covered:" names a
-source or a period that could not be searched, or a USER that was not found.
+source, period or account that could not be searched, or a USER or namespace
+that was not found.
 
 ` + sources,
 		Example: strings.ReplaceAll(`  PROGRAM exposure jane --log /var/log/kubernetes/
@@ -94,7 +95,7 @@ source or a period that could not be searched, or a USER that was not found.
 	flags.VarP(cli.Text{Value: &s.Namespace, Check: cli.NotEmpty}, "namespace", "n", "only this namespace; default: all")
 	flags.VarP(cli.Text{Value: &s.output, Check: cli.OneOf("table", "wide", "json", "csv")}, "output", "o", "output format: table, wide, json or csv")
 	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, if a source or period is not covered, or if the user is not found")
-	flags.BoolVar(&s.strict, "strict", false, "like --exit-code, but also exit 1 if there is a CHECK row")
+	flags.BoolVar(&s.strict, "strict", false, "like --exit-code, but also exit 1 if there is a CHECK row or any \"Not covered:\" line")
 	flags.StringSliceVar(&s.ownUsers, "own-user", nil, "usernames of mintlog's components; default: all ServiceAccounts in mintlog's namespace")
 	if cluster != nil {
 		cluster.Bind(flags)
@@ -119,7 +120,8 @@ func (s *Search) finishReport() error {
 	if len(s.ownUsers) > 0 {
 		s.Own = attribution.Components(s.ownUsers)
 	}
-	if !s.identity.found && s.readSkippedLines != nil { // they have the names that it may be a typo of
+	mayBeTypo := s.User != "" && !s.scope.hasSubject || s.lacksNamespace()
+	if mayBeTypo && s.readSkippedLines != nil { // they have other names and namespaces
 		if err := s.readSkippedLines(); err != nil {
 			return err
 		}
@@ -139,10 +141,14 @@ func (s *Search) finishReport() error {
 	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}
+	if len(s.Accounts) == 0 && slices.ContainsFunc(rows, func(r Row) bool { return r.target != nil }) {
+		s.Notes = append(s.Notes, "If the engine does not report its state, a switch also needs --address or --settle.")
+	}
 	if account, ok := strings.CutPrefix(s.subject.serviceAccount, serviceAccountPrefix); ok {
 		s.Notes = append(s.Notes, "Other namespaces were not searched. To search them, omit --namespace and name it "+strings.Replace(account, ":", "/", 1)+".")
 	}
 	s.Report.Rows, s.Replaced, s.Complete = append([]Row{}, rows...), replaced, s.Coverage.Complete()
+	s.Doubts = s.doubts()
 	s.Coverage.Missing = append([]coverage.Span{}, s.Coverage.Missing...) // an array in JSON, even if it is empty
 	return errors.Join(s.write(s.command.OutOrStdout()), s.incomplete, s.enforce())
 }
@@ -155,11 +161,11 @@ func (s *Search) enforce() error {
 	} else if !s.exitCode {
 		return nil
 	}
-	toCheck := len(s.Report.Rows) - s.toRotate()
+	toCheck, isDoubted := len(s.Report.Rows)-s.toRotate(), s.strict && len(s.Doubts) > 0
 	return errors.Join(
 		cli.Unless(s.toRotate() == 0, flag+cli.Quantity(int64(s.toRotate()), "item")+" left to rotate"),
 		cli.Unless(!s.strict || toCheck == 0, flag+cli.Quantity(int64(toCheck), "item")+" left to check"),
-		cli.Unless(s.Complete, flag+"the search is incomplete"))
+		cli.Unless(s.Complete && !isDoubted, flag+"the search is incomplete"))
 }
 
 // rotation returns the command that ends a password's exposure. A switch can be older than the log, so the safe form of a
@@ -172,11 +178,11 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 	case r.State == NotApplied:
 		words = []string{"wait", r.Name, "-n", r.Namespace}
 	case r.target != nil: // a mint would lock out the clients of the Secret
-		other := "OTHER_LOGIN"
-		if i := slices.Index(r.target.logins, r.Name); len(r.target.logins) == 2 {
-			other = r.target.logins[1-i]
+		if need := s.switchNeeds(r.target); need != "" {
+			r.Reason = strings.TrimPrefix(r.Reason+"; its switch --leaked needs "+need, "; ")
+			return "", ""
 		}
-		words = []string{"switch", min(r.Name, other), max(r.Name, other), "--to-secret", r.target.name, "-n", r.Namespace, "--leaked", r.Name}
+		words = []string{"switch", slices.Min(r.target.logins), slices.Max(r.target.logins), "--to-secret", r.target.name, "-n", r.Namespace, "--leaked", r.Name}
 	case r.ID != "":
 		words = []string{"mint", r.Name, "-n", r.Namespace, "--if-id", r.ID}
 	default:
@@ -191,6 +197,21 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 		words = append(words, "--unless-switched")
 	}
 	return command, cli.Suggest(s.command.Flags(), words...)
+}
+
+// switchNeeds names an argument of a target's switch that only the user can supply, or returns "".
+func (s *Search) switchNeeds(t *target) string {
+	isGuessed := slices.ContainsFunc(t.publications, func(p publication) bool { return p.mints[0].name != p.mints[len(p.mints)-1].name })
+	mayReport := func(login string) bool {
+		return !slices.ContainsFunc(s.Accounts, func(a *audit.Account) bool { return a.Namespace == t.namespace && a.Name == login && a.EngineSilent })
+	}
+	switch {
+	case len(t.logins) != 2, isGuessed:
+		return "the pair of logins, which the log does not show"
+	case !slices.ContainsFunc(t.logins, mayReport):
+		return "--address or --settle"
+	}
+	return ""
 }
 
 func (s *Search) write(out io.Writer) error {

@@ -35,18 +35,22 @@ func logOf(t *testing.T, events ...event.Event) string {
 // A fixedView is a cluster that shows the given accounts.
 type fixedView struct {
 	audit.Cluster
+	unlisted error
 	accounts []*audit.Account
 }
 
-func (fixedView) Bind(*pflag.FlagSet)         {}
-func (fixedView) Validate() error             { return nil }
-func (v fixedView) View() (audit.View, error) { return listed{accounts: v.accounts}, nil }
+func (fixedView) Bind(*pflag.FlagSet) {}
+func (fixedView) Validate() error     { return nil }
+func (v fixedView) View() (audit.View, error) {
+	return listed{accounts: v.accounts, unlisted: v.unlisted}, nil
+}
 func (fixedView) Find(context.Context) (audit.Settings, error) {
 	return audit.Settings{Namespace: audit.DefaultNamespace}, nil
 }
 
 type listed struct {
 	audit.View
+	unlisted error
 	accounts []*audit.Account
 }
 
@@ -54,9 +58,15 @@ func (l listed) List(context.Context, string, string) ([]*audit.Account, []strin
 	return l.accounts, nil, nil
 }
 
+func (l listed) CheckServed(context.Context, string) error { return l.unlisted }
+
 func run(log string, accounts []*audit.Account, arguments ...string) (string, error) {
+	return runOn(fixedView{accounts: accounts}, log, arguments...)
+}
+
+func runOn(cluster audit.Cluster, log string, arguments ...string) (string, error) {
 	var out bytes.Buffer
-	c := Command(fixedView{accounts: accounts})
+	c := Command(cluster)
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs(append(arguments, "--log=-"))
 	c.SetIn(strings.NewReader(log))
@@ -101,6 +111,7 @@ To rotate the passwords:
   kubectl credentials mint orders.blue -n shop --if-id b1 --unless-switched
   kubectl credentials wait orders.green -n shop
 Replaced since: 1 password that jane minted.
+Not covered: .*the log ended.*
 Covered 2026-03-01 01:00 to 2026-03-01 06:00`, out)
 	})
 	t.Run("CSV cells stay text and name what is not covered", func(t *testing.T) {
@@ -140,7 +151,7 @@ CHECK
 <all> +secret/tls +listed 2026-03-01 04:00
 shop +pod/web +exec 2026-03-01 01:00 +reaches the pod's Secrets
 shop +secret/quoted +read 2026-03-01 05:00 +not written since
-Covered`, out)
+Not covered`, out)
 	})
 	t.Run("the prefilter keeps a ServiceAccount's exec and others' writes", func(t *testing.T) {
 		robot := sender{user: "system:serviceaccount:shop:deployer"}

@@ -85,7 +85,7 @@ func (c *Collector) releaseRow(newest object, s sight, action Action) Row {
 	}
 	row := changedSince(s, action, deleted, Deleted)
 	if last := later(h.Kept, h.Written); row.State == NotWritten && last.time().After(s.at) {
-		row.State, row.ChangedAt, row.ChangedBy = NotChanged, last.time(), last.By
+		row.setChange(row.Action, NotChanged, last)
 	}
 	row.Name, row.Reason = cmp.Or(s.secret, newest.name), "holds its values and rendered Secrets"
 	return row

@@ -113,7 +113,7 @@ func (p *password) addHeld(found result, h heldLogin) {
 			row.State, replaced = NotApplied, false
 		}
 	} else if d := p.lastDeletion(p.secret()); d.time().After(h.valid) {
-		row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Deleted, d.time(), d.By
+		row.setChange(Check, Deleted, d)
 	}
 	if !replaced {
 		found.add(p.key, row)
@@ -145,9 +145,9 @@ func (p *password) addFromLog(found result) {
 			if !attribution.CouldCommitAt(&c.Event, r.Event.RequestReceivedTimestamp) {
 				return
 			}
-			row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Concurrent, r.Event.RequestReceivedTimestamp, r.Event.User.Username
+			row.setChange(Check, Concurrent, writeOf(&r.Event))
 		} else if d := p.lastDeletion(p.secret()); d.time().After(c.Event.StageTimestamp) {
-			row.Action, row.State, row.ChangedAt, row.ChangedBy = Check, Deleted, d.time(), d.By
+			row.setChange(Check, Deleted, d)
 		}
 		found.add(p.key, row)
 	}

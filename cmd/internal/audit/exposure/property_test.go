@@ -95,6 +95,7 @@ func TestExposureAgreesWithModel(t *testing.T) {
 				if seed%8 > 0 { // the whole command is slower
 					continue
 				}
+				w.checkScope(t, seed)
 				w.checkOtherCluster(t, seed, c.subject)
 				w.checkAllClear(t, seed, pick(w, c.subject, c.subject, Subject{User: pick(w, "Jane", "jnae", "oidc:jane")}))
 			}
@@ -223,7 +224,7 @@ func (w *world) holdsAnything() bool {
 
 // checkAllClear asks about the subject, under a name that may be misspelled.
 func (w *world) checkAllClear(t *testing.T, seed uint64, asked Subject) {
-	out, err := run(logOf(t, w.events...), w.view(), asked.argument(), "--exit-code")
+	out, err := run(logOf(t, w.events...), w.view(), asked.argument(), "--exit-code", "--until="+w.now.Add(time.Second).Format(time.RFC3339))
 	require.False(t, strings.Contains(out, "Nothing to rotate") && w.holdsAnything(), "seed %d: %s", seed, out)
 	if asked.User != "" && asked.User != "jane" {
 		require.Error(t, err, "seed %d: %s", seed, asked.User)

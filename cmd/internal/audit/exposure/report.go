@@ -21,7 +21,11 @@ type Report struct {
 	Complete bool              `json:"complete"`
 	Coverage coverage.Coverage `json:"coverage"`
 	Notes    []string          `json:"notes"` // what was searched
+	// Doubts are the parts of the question that lack evidence. Complete and --exit-code ignore them.
+	Doubts []coverage.Span `json:"doubts,omitempty"`
 }
+
+func (r *Report) notCovered() []coverage.Span { return slices.Concat(r.Coverage.Missing, r.Doubts) }
 
 func (r *Report) toRotate() (n int) {
 	for _, row := range r.Rows {
@@ -37,7 +41,7 @@ func (r *Report) footer() string {
 	if r.Replaced > 0 {
 		lines = append(lines, fmt.Sprintf("Replaced since: %s that %s minted.", cli.Quantity(int64(r.Replaced), "password"), cmp.Or(r.User, "this token")))
 	}
-	for _, span := range r.Coverage.Missing {
+	for _, span := range r.notCovered() {
 		lines = append(lines, span.String())
 	}
 	var text strings.Builder
@@ -57,7 +61,7 @@ func (r *Report) writeCSV(out io.Writer) error {
 	}
 	records := [][]string{{
 		"ACTION", "KIND", "NAMESPACE", "NAME", "ACCESS", "TIME", "STATE", "CHANGED_AT", "CHANGED_BY", "ID", "DETAIL",
-		"REASON", "RELEASE", "SECRETS", "FIRST_TIME", "LAST_TIME", "ADDRESSES", "USER_AGENTS", "TOKENS", "ISSUED_TOKENS", "EXEC_COMMANDS", "SAFE_COMMAND",
+		"REASON", "RELEASE", "SECRETS", "FIRST_TIME", "LAST_TIME", "ADDRESSES", "USER_AGENTS", "TOKENS", "ISSUED_TOKENS", "EXEC_COMMANDS", "SAFE_COMMAND", "CHANGED_FOR",
 	}}
 	list := func(values []string) string { return strings.Join(values, "; ") }
 	for _, row := range r.Rows {
@@ -65,10 +69,10 @@ func (r *Report) writeCSV(out io.Writer) error {
 			string(row.Action), string(row.Kind), row.Namespace, row.Name, row.Access, stamp(row.Time), string(row.State),
 			stamp(row.ChangedAt), row.ChangedBy, row.ID, row.Command, row.Reason, row.Release, list(row.Secrets),
 			stamp(row.FirstTime), stamp(row.LastTime), list(row.Addresses), list(row.UserAgents), list(row.Tokens), list(row.IssuedTokens), list(row.ExecCommands),
-			row.SafeCommand,
+			row.SafeCommand, row.ChangedFor,
 		})
 	}
-	for _, span := range r.Coverage.Missing {
+	for _, span := range r.notCovered() {
 		record := make([]string, len(records[0]))
 		copy(record, []string{"NotCovered", "", "", "", "", stamp(span.From), string(span.Cause), "", "", "", span.String()})
 		records = append(records, record)

@@ -37,15 +37,23 @@ func wasRefused(e *event.Event) bool {
 	return e.Decision() == "forbid" || e.ResponseStatus != nil && e.ResponseStatus.Code/100 == 4
 }
 
-// isHarmless is the list in the offboarding guide. It must not depend on the stage of a request.
+// isReview reports whether a request only asks about an identity or its permissions.
+func isReview(o *event.ObjectRef) bool {
+	return o.APIGroup == "authentication.k8s.io" || o.APIGroup == "authorization.k8s.io"
+}
+
+// tenantSecrets is the resource through which Cozystack's tenants read Secrets.
+const tenantSecrets = "tenantsecrets.core.cozystack.io"
+
+// isHarmless is the list in the reference. It must not depend on the stage of a request.
 func isHarmless(e *event.Event) bool {
 	o := e.ObjectRef
 	switch resource := resourceOf(o); {
-	case resource == "secrets", isConnection(e):
+	case resource == "secrets", resource == tenantSecrets, isConnection(e):
 		return false
 	case isRead(e), e.DryRun() && o.Subresource == "": // a subresource can ignore dryRun, as serviceaccounts/token does
 		return true
-	case o.APIGroup == "authentication.k8s.io", o.APIGroup == "authorization.k8s.io": // reviews, which store nothing
+	case isReview(o):
 		return true
 	case resource == "events", resource == "events.events.k8s.io", resource == "leases.coordination.k8s.io":
 		return true
@@ -80,6 +88,8 @@ func routeOf(e *event.Event) route {
 		fallthrough
 	case r.kind == Pod && slices.Contains([]string{"exec", "attach", "created"}, r.access):
 		r.reason = reachesSecrets
+	case resource == tenantSecrets:
+		r.reason = "returns the values of Secrets"
 	case resource == "nodes" && r.access == "proxy":
 		r.reason = "reaches every pod on the node"
 	case r.access == "portforward", r.access == "proxy":

@@ -69,8 +69,13 @@ type Row struct {
 	Context
 	// SafeCommand is Command, except that a mint refuses a login that a switch rotates.
 	SafeCommand string `json:"safeCommand,omitempty"`
+	ChangedFor  string `json:"changedFor,omitempty"` // the person or impersonated user behind ChangedBy
 
 	target *target // the Secret whose switch replaces this password
+}
+
+func (r *Row) setChange(action Action, state State, w write) {
+	r.Action, r.State, r.ChangedAt, r.ChangedBy, r.ChangedFor = action, state, w.time(), w.By, w.For
 }
 
 const allReleases = "*"
@@ -103,6 +108,9 @@ func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, 
 	}
 	found := result{}
 	for key, p := range passwords {
+		if p.account != nil || p.replacement != nil {
+			delete(c.scope.unexplained, key)
+		}
 		if n := p.addTo(found); namespace == "" || key.namespace == namespace {
 			replaced += n
 		}

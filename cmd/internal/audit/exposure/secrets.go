@@ -1,6 +1,7 @@
 package exposure
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,18 +18,19 @@ const (
 
 // A write is a successful write or deletion of a Secret.
 type write struct {
-	At int64 // in Unix microseconds, or 0 if there was none
-	By string
+	At      int64 // in Unix microseconds, or 0 if there was none
+	By, For string
 }
 
 func writeOf(e *event.Event) write {
-	return write{e.RequestReceivedTimestamp.UnixMicro(), strings.Clone(e.User.Username)}
+	actor := attribution.ActorOf(e)
+	return write{e.RequestReceivedTimestamp.UnixMicro(), strings.Clone(actor.User), strings.Clone(cmp.Or(actor.Person, actor.ActingAs))}
 }
 
 func (w write) time() time.Time { return time.UnixMicro(w.At).UTC() }
 
 func later(a, b write) write {
-	if b.At > a.At || b.At == a.At && b.By > a.By {
+	if cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.By, a.By), cmp.Compare(b.For, a.For)) > 0 {
 		return b
 	}
 	return a
@@ -42,6 +44,7 @@ type history struct {
 	Written         write // the latest that could have changed the value
 	Kept            write // the latest that could not
 	Deleted         write
+	ByPerson        int64 // the latest of Written that no ServiceAccount sent for itself
 }
 
 func (h history) key() object { return object{Secret, h.Namespace, h.Name} }
@@ -50,7 +53,7 @@ func (h history) merge(other history) history {
 	if h.First == 0 || other.First < h.First || other.First == h.First && !other.FirstCreated {
 		h.First, h.FirstCreated = other.First, other.FirstCreated
 	}
-	h.Namespace, h.Name, h.Last = other.Namespace, other.Name, max(h.Last, other.Last)
+	h.Namespace, h.Name, h.Last, h.ByPerson = other.Namespace, other.Name, max(h.Last, other.Last), max(h.ByPerson, other.ByPerson)
 	h.Written, h.Kept, h.Deleted = later(h.Written, other.Written), later(h.Kept, other.Kept), later(h.Deleted, other.Deleted)
 	return h
 }
@@ -93,8 +96,10 @@ func (all *histories) add(e *event.Event) {
 		h.Deleted = writeOf(e)
 	case keepsValue(e):
 		h.Kept = writeOf(e)
-	default:
+	case strings.HasPrefix(e.EffectiveUser(), serviceAccountPrefix):
 		h.Written = writeOf(e)
+	default:
+		h.Written, h.ByPerson = writeOf(e), at
 	}
 	if all.recent[h.key()] = all.recent[h.key()].merge(h); len(all.recent) == maxRecent {
 		all.spill()
@@ -164,7 +169,9 @@ func (c *Collector) secretRow(key object, s sight, action Action) Row {
 	case target.hidesLogin(s):
 		row.Action, row.State = action, LoginUnknown
 	case row.State == NotWritten && h.Kept.time().After(s.at):
-		row.State, row.ChangedAt, row.ChangedBy = NotChanged, h.Kept.time(), h.Kept.By
+		row.setChange(row.Action, NotChanged, h.Kept)
+	case row.State == Written && max(h.ByPerson, target.lastPublished().At) <= s.at.UnixMicro():
+		row.Reason = "probably unchanged, because controllers rewrite the same value"
 	}
 	if target != nil && row.Action == Rotate {
 		row.Reason = "replace it with a switch"
@@ -175,7 +182,7 @@ func (c *Collector) secretRow(key object, s sight, action Action) Row {
 func changedSince(s sight, action Action, last write, state State) Row {
 	row := Row{Action: Check, Access: s.access, Time: s.at, State: NotWritten}
 	if at := last.time(); at.After(s.at) || state == Deleted && last.At == s.at.UnixMicro() {
-		row.State, row.ChangedAt, row.ChangedBy = state, at, last.By
+		row.setChange(Check, state, last)
 	}
 	if !last.time().After(s.until) { // a watch also delivers the writes before its end
 		row.Action = action

@@ -81,7 +81,8 @@ func (s *Search) readLogs(ctx context.Context) error {
 	if err := s.readRequests(ctx, files); err != nil {
 		return err
 	}
-	if s.User != "" && s.tokens.deferred == nil {
+	s.scope.logEnd, s.scope.skipped = files.Logs.Last, files.Logs.Unidentified
+	if s.tokens.deferred == nil {
 		s.readSkippedLines = func() error {
 			_, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now}, s.Collector)
 			return err
@@ -138,9 +139,13 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 	}
 	for _, a := range accounts {
 		s.noteNames(a)
+		s.scope.namespaces[a.Namespace] = true
 		if h := a.Entries; len(h) > 0 && s.awaitsName(h[0]) {
 			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
+	}
+	if declared, ok := view.(audit.Declarations); ok {
+		s.scope.unlisted = declared.CheckServed(ctx, s.Namespace)
 	}
 	s.Accounts = accounts
 	s.Notes = append(s.Notes, fmt.Sprintf("Accounts checked in the Credential view: %d.", len(accounts)))
@@ -162,7 +167,7 @@ func (s *Search) noteNames(a *audit.Account) {
 	}
 	for _, actor := range actors {
 		if s.subject.is(actor) {
-			s.identity.found = true
+			s.identity.found, s.scope.hasSubject = true, true
 		} else if !s.aliases[actor.User] && !s.aliases[actor.ActingAs] {
 			s.identity.compare(s.subject, actor.User, actor.ActingAs)
 		}

@@ -40,6 +40,7 @@ type call struct {
 	client
 	name       string
 	start, end time.Time
+	change     write
 	created    bool   // the Secret
 	target     string // of a mint, if it says
 }
@@ -61,7 +62,7 @@ func (s *switchCalls) add(e *event.Event) {
 	program, target, _ := strings.Cut(strings.Clone(e.UserAgent), cli.SwitchTarget)
 	c := call{
 		client: client{strings.Clone(o.Namespace), strings.Clone(e.User.Username), strings.Clone(attribution.TokenID(e)), program},
-		name:   strings.Clone(o.Name), start: e.RequestReceivedTimestamp, end: e.StageTimestamp, created: e.Verb == "create", target: target,
+		name:   strings.Clone(o.Name), start: e.RequestReceivedTimestamp, end: e.StageTimestamp, created: e.Verb == "create", target: target, change: writeOf(e),
 	}
 	switch key := (object{Secret, c.namespace, c.name}); {
 	case e.Verb == "get" && strings.HasPrefix(e.UserAgent, pluginAgent): // a login without an account Secret is not found
@@ -185,8 +186,7 @@ func (t *target) lastPublished() write {
 	if t == nil || len(t.publications) == 0 {
 		return write{}
 	}
-	w := t.publications[len(t.publications)-1].write
-	return write{w.start.UnixMicro(), w.user}
+	return t.publications[len(t.publications)-1].write.change
 }
 
 // hidesLogin reports whether the subject saw a password from before the log, whose login the log does not name.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/store/attribution"
 )
 
 // namesWidth is about how many characters of names a cell has, unless the table is wide.
@@ -75,7 +76,7 @@ func words(values []string) (safe []string) {
 func (t table) explanation(r *Row) string {
 	state := stateTexts[r.State]
 	if r.State != NotChanged && !r.ChangedAt.IsZero() {
-		state += " " + t.stamp(r.ChangedAt) + " by " + printable.Word(r.ChangedBy)
+		state += " " + t.stamp(r.ChangedAt) + " by " + cli.Actor(attribution.Actor{User: r.ChangedBy, ActingAs: r.ChangedFor})
 	}
 	switch {
 	case len(r.Secrets) > 0:
@@ -191,7 +192,7 @@ func (r *Report) verdict() string {
 	switch {
 	case r.toRotate() > 0:
 		return ""
-	case !r.Complete:
+	case len(r.notCovered()) > 0:
 		return "Found nothing to rotate, but the search is incomplete.\n"
 	case len(r.Rows) > 0:
 		return "Found nothing to rotate, but the CHECK rows need a decision.\n"

@@ -85,7 +85,9 @@ func (d *dialect) readHeader(text, line []byte) bool {
 	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, isValue)
 }
 
-func (d *dialect) isRawTSV(text []byte) bool { return d.delimiter == '\t' && hasBareQuote(text, d.delimiter) }
+func (d *dialect) isRawTSV(text []byte) bool {
+	return d.delimiter == '\t' && hasBareQuote(text, d.delimiter)
+}
 
 func (d *dialect) hasEventField() bool {
 	return hasName(d.columns, func(n *fieldName) bool { return n.isEventField })

@@ -30,9 +30,9 @@ type recordReader struct {
 
 	paging
 	signs
-	results   int64 // calls of found and refused
-	stopped   bool  // by a callback
-	names     nameCache
+	results int64 // calls of found and refused
+	stopped bool  // by a callback
+	names   nameCache
 }
 
 func newRecordReader(found func(*reading), refused func(error)) *recordReader {
