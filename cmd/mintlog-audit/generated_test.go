@@ -31,7 +31,7 @@ func knownEvents(decoy string) []event.Event {
 		*e = auditlog.At(*e, e.RequestReceivedTimestamp.Truncate(time.Second))
 		e.UserAgent = decoy
 	}
-	events[1].ImpersonatedUser = &event.User{Username: "dee", Groups: []string{"devs"}}
+	events[1].ImpersonatedUser = &event.User{Username: "désirée", Groups: []string{"devs"}}
 	carrier := &events[3]
 	carrier.AuditID, carrier.RequestURI, carrier.SourceIPs = decoy, "/api/v1/namespaces/shop/configmaps?x="+decoy, []string{decoy, "192.0.2.9"}
 	carrier.ObjectRef = &event.ObjectRef{APIVersion: "v1", Resource: "configmaps", Namespace: "shop", Name: decoy}
@@ -104,7 +104,7 @@ func generateExport(logs []originalLog, seed uint64) generatedExport {
 	} else {
 		text = s.serialize(records)
 	}
-	files := []string{s.pack(text)}
+	files := s.save(text)
 	return generatedExport{fmt.Sprintf("seed %d (%s)", seed, strings.Join(s.steps, ", ")), original, files, s.isPartial}
 }
 

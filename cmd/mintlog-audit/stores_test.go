@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
@@ -54,7 +55,8 @@ func cellText(value any) string {
 type stack struct {
 	*rand.Rand
 	steps     []string
-	isPartial bool // the export shows that it lacks records, or that some may be forged
+	pageFiles []string // if each page is saved by itself
+	isPartial bool     // the export shows that it lacks records, or that some may be forged
 }
 
 func pick[T any](s *stack, options ...T) T { return options[s.IntN(len(options))] }
@@ -118,15 +120,20 @@ var spellings = map[string]func(string) string{
 	"pascal": func(name string) string { return strings.ToUpper(name[:1]) + name[1:] },
 }
 
+const consoleTime = "Jan 2, 2006, 3:04:05.000 PM"
+
 // reshaping returns what the store does to the fields of every event.
 func (s *stack) reshaping() func(object) object {
 	var steps []func(object) object
 	if s.takes(3, "times") {
-		layout := s.choose("2006-01-02 15:04:05.000", "2006-01-02 15:04:05.000000 UTC", "2006-01-02T15:04:05.000-0700", "milliseconds")
+		layout := s.choose("2006-01-02 15:04:05.000", "2006-01-02 15:04:05.000000 UTC", "2006-01-02T15:04:05.000-0700", "milliseconds", "02.01.2006 15:04:05", consoleTime)
 		steps = append(steps, func(record object) object {
 			for _, name := range []string{"stageTimestamp", "requestReceivedTimestamp", "timestamp"} {
 				if at, err := time.Parse(time.RFC3339, cellText(record[name])); err == nil && layout == "milliseconds" {
 					record[name] = at.UnixMilli()
+				} else if err == nil && layout == consoleTime {
+					delete(record, name)
+					record[name+" [UTC]"] = at.Format(layout)
 				} else if err == nil {
 					record[name] = at.Format(layout)
 				}
@@ -220,6 +227,8 @@ func tabulate(records []any) (columns []string, rows [][]any) {
 	return columns, rows
 }
 
+var eventColumn = regexp.MustCompile(`(?im)^(auditID|message|log)$`)
+
 func (s *stack) delimited(records []any, kind string) string {
 	columns, rows := tabulate(records)
 	table := [][]string{columns}
@@ -229,6 +238,12 @@ func (s *stack) delimited(records []any, kind string) string {
 			cells = append(cells, cellText(value))
 		}
 		table = append(table, cells)
+	}
+	if !s.isPartial && eventColumn.MatchString(strings.Join(columns, "\n")) && s.takes(3, "a client's key in the header") {
+		for i := range table {
+			table[i] = append(table[i], "")
+		}
+		table[0][len(columns)] = "requestObject.spec." + pick(s, `k:{"name":"app"}`, decoyLine)
 	}
 	var text strings.Builder
 	if s.takes(4, "BOM") {
@@ -254,6 +269,9 @@ func (s *stack) delimited(records []any, kind string) string {
 		}
 	}
 	writer.Flush()
+	if encoded, err := charmap.Windows1252.NewEncoder().String(text.String()); err == nil && s.takes(3, "Windows-1252") { // it has no BOM
+		return encoded
+	}
 	return text.String()
 }
 
@@ -267,8 +285,9 @@ func (s *stack) document(value any) string {
 }
 
 // pages returns one or more pages. One can be missing if the others show that.
-func (s *stack) pages(records []any) (text string) {
-	style := s.choose("hits", "events", "entries", "data", "offsets", "numbers", "queries", "Insights")
+func (s *stack) pages(records []any) string {
+	var pages []string
+	style := s.choose("hits", "events", "entries", "data", "offsets", "numbers", "queries", "Insights", "paged Insights", "GetLogEvents")
 	size := pick(s, 1, 2, 3, 4)
 	parts, missing := slices.Collect(slices.Chunk(records, size)), -1
 	if len(parts) > 1 && s.takes(3, "missing page") {
@@ -286,7 +305,7 @@ func (s *stack) pages(records []any) (text string) {
 		}
 	}
 	if style == "queries" { // a whole result first, with the same total
-		text = s.document(object{"total": len(records), "hits": records})
+		pages = append(pages, s.document(object{"total": len(records), "hits": records}))
 	}
 	for i, part := range parts {
 		var token any
@@ -300,18 +319,26 @@ func (s *stack) pages(records []any) (text string) {
 		if i == missing { // each part is a query, and this one hit its limit
 			part = part[1:]
 		}
-		text += s.document(map[string]object{
-			"hits":     {"hits": object{"total": object{"value": len(records), "relation": "eq"}, "hits": part}},
-			"events":   {"events": part, "NextToken": token},
-			"entries":  {"entries": part, "nextPageToken": token},
-			"data":     {"data": part, "meta": object{"page": object{"after": token}}},
-			"offsets":  {"results": part, "offset": i * size, "limit": size},
-			"numbers":  {"results": part, "page": i + 1},
-			"queries":  {"total": len(records), "hits": part},
-			"Insights": {"results": part, "statistics": object{"recordsMatched": matched}},
-		}[style])
+		pages = append(pages, s.document(map[string]object{
+			"hits":           {"hits": object{"total": object{"value": len(records), "relation": "eq"}, "hits": part}},
+			"events":         {"events": part, "NextToken": token},
+			"entries":        {"entries": part, "nextPageToken": token},
+			"data":           {"data": part, "meta": object{"page": object{"after": token}}},
+			"offsets":        {"results": part, "offset": i * size, "limit": size},
+			"numbers":        {"results": part, "page": i + 1},
+			"queries":        {"total": len(records), "hits": part},
+			"Insights":       {"results": part, "statistics": object{"recordsMatched": matched}},
+			"paged Insights": {"results": part, "statistics": object{"recordsMatched": len(records)}, "nextToken": token},
+			"GetLogEvents":   {"events": part, "nextForwardToken": fmt.Sprint("f/", i)},
+		}[style]))
 	}
-	return text
+	if style == "GetLogEvents" && missing < 0 {
+		pages = append(pages, s.document(object{"events": []any{}, "nextForwardToken": fmt.Sprint("f/", len(parts)-1)}))
+	}
+	if s.takes(2, "a file for each page") {
+		s.pageFiles = pages
+	}
+	return strings.Join(pages, "")
 }
 
 // forgeable returns an export in which the decoy looks like a record, because a store wrote a client's text without quotes.
@@ -350,9 +377,18 @@ func (s *stack) serialize(records []any) string {
 		}
 		return text
 	}
-	switch kind := s.choose("lines", "array", "pages", "pages", "columns", "pairs", "affixes", "CSV", "semicolons", "TSV", "raw TSV", "Markdown"); kind {
+	switch kind := s.choose("lines", "colors", "keyed", "array", "pages", "pages", "pages", "columns", "pairs", "affixes", "CSV", "semicolons", "TSV", "raw TSV", "Markdown"); kind {
 	case "lines":
 		return each("%s")
+	case "colors":
+		match := s.choose("orders-db", "sho", "udit", "{")
+		return strings.ReplaceAll(each("%s"), match, "\x1b[01;31m\x1b[K"+match+"\x1b[m\x1b[K")
+	case "keyed":
+		keyed := object{}
+		for i, record := range records {
+			keyed[fmt.Sprintf("5e1f0c9a-0000-4000-8000-%012d", i)] = record
+		}
+		return s.document(keyed)
 	case "array":
 		return s.document(records)
 	case "pages":
@@ -429,4 +465,24 @@ func (s *stack) pack(text string) string {
 		}
 	}
 	return text
+}
+
+// unrelatedFiles are found beside audit logs.
+var unrelatedFiles = map[string]string{
+	"an access log": `{"time":"2026-05-04T08:00:00Z","request_uri":"/cart","status":200}` + "\n",
+	"a request log": `{"msg":"HTTP","URI":"/readyz","audit-ID":"7"}` + "\n",
+	"a result":      `{"time":"2026-05-04T08:00:00Z","firstTime":"2026-05-04T08:00:00Z","secret":"tls","verb":"get","auditID":"7"}` + "\n",
+	"a database":    "SQLite format 3\x00\x10\x00/var/log/audit.log",
+}
+
+// save returns the files of a directory with the export.
+func (s *stack) save(text string) []string {
+	files := s.pageFiles
+	if files == nil {
+		files = []string{s.pack(text)}
+	}
+	if s.takes(4, "beside") {
+		files = append(files, unrelatedFiles[s.choose(slices.Sorted(maps.Keys(unrelatedFiles))...)])
+	}
+	return files
 }

@@ -1,0 +1,159 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+)
+
+// otherLines returns about size bytes of reads of another Secret.
+func otherLines(size int) string {
+	line := lines(request(1, "kubelet", "get", "tls", ""))
+	return strings.Repeat(line, size/len(line))
+}
+
+func TestFormatDetection(t *testing.T) {
+	var indented bytes.Buffer
+	require.NoError(t, json.Indent(&indented, []byte(get), "", "  "))
+	largePatch := func(size int) string {
+		return csvCell(auditlog.Line(request(1, "ann", "patch", "orders-db", ""), quote(strings.Repeat("x", size))))
+	}
+	rows := csvCell(patch) + ",\n" + csvCell(get) + ",\n"
+	pairs := func(line string) string {
+		return `[{"field":"@message","value":` + quote(line) + "}" + strings.Repeat(`,{"field":"a","value":""}`, 1100) + `,{"field":"userAgent","value":` + quote(decoyLine) + "}]"
+	}
+	for name, export := range map[string]string{
+		"lines, then indented JSON":    patch + "\n" + otherLines(900<<10) + indented.String(),
+		"a large first row":            "doc\n" + largePatch(900<<10) + "\n" + csvCell(get) + "\n",
+		"a first row beyond the head":  "log_s\n" + largePatch(2<<20) + "\n" + csvCell(get) + "\n",
+		"a title that names a column":  "Log\ndoc,note\n" + rows,
+		"a line break in the header":   "message," + csvCell("requestObject.a\n"+decoyLine+"\n") + "\n" + rows,
+		"an event in the header":       "message\trequestObject." + decoyLine + "\n" + patch + "\t\n" + get + "\t\n",
+		"lines without quoting":        "logStreamName,message\na," + patch + "\na," + get + "\n",
+		"text after a long preamble":   strings.Repeat("1 started\n", 20<<10) + patch + " (end)\n" + get + " (end)\n",
+		"a color code in a late word":  strings.ReplaceAll(otherLines(2<<20)+patch+"\n"+get+"\n"+otherLines(2<<10), "secret", "\x1b[31msecret\x1b[m"),
+		"audit IDs that are not UUIDs": `{"user":` + edited(patch, func(e object) { e["auditID"] = "user" }) + `,"b":` + edited(get, func(e object) { e["auditID"] = "b" }) + "}",
+		"many pairs":                   "[" + pairs(patch) + "," + pairs(get) + "]",
+		"long columns":                 `{"values":[[` + strings.Repeat("1,", 1100) + "2],[" + quote(patch) + "," + quote(get) + "]]}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+" --strict", export)
+			require.NoError(t, err)
+			assert.Regexp(t, bothRows, out)
+			assert.NotContains(t, out, decoyUser)
+		})
+	}
+}
+
+func TestRefusedTables(t *testing.T) {
+	var workbook strings.Builder
+	writer := zip.NewWriter(&workbook)
+	_, err := writer.Create("xl/workbook.xml")
+	require.NoError(t, err)
+	require.NoError(t, writer.Close())
+	padding := strings.Repeat(`,"a"`, 1023)
+	header, row := `["auditID","userAgent"`+padding+"]", `["ResponseComplete",`+quote(decoyLine)+padding+"]"
+	for name, c := range map[string]struct{ export, cause string }{
+		"too many columns":          {`{"columns":` + header + `,"rows":[` + row + "]}", "at most 1024 columns"},
+		"too many in a header row":  {"[" + header + "," + row + "]", "at most 1024 columns"},
+		"too many without names":    {"[" + row + "]", "no column names"},
+		"too many in TSV":           {"message\tuserAgent" + strings.Repeat("\ta", 1<<14) + "\n\t" + decoyLine + "\n", "at most 16384 cells"},
+		"a short first row":         {"time\tnote\tmessage\n1\t" + decoyLine + "\n", "one cell for each column"},
+		"a client's text, unquoted": {"message,userAgent\n," + decoyLine + "\n", "the rest of the table"},
+		"Parquet":                   {"PAR1\x15\x00\n" + decoyLine + "\n", "Parquet; convert it with duckdb"},
+		"xlsx":                      {workbook.String(), "xlsx workbook; save its sheet as CSV"},
+		"an ambiguous date":         {portalCSV("UTC", "5/4/2026", "ben"), `"StageReceivedTime [UTC]" has a date whose day and month can be confused; export`},
+		"a local time":              {portalCSV("Local Time", "5/14/2026", "ben"), `"StageReceivedTime [Local Time]" has a local time without its zone; export`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+"/0", c.export)
+			assert.ErrorContains(t, err, c.cause)
+			assert.NotContains(t, out, decoyUser)
+			_, err = run(t, whoDB+" --strict", c.export, get)
+			assert.Error(t, err, "beside a log")
+		})
+	}
+}
+
+// portalCSV is a read of orders-db, as the Azure portal saves the AKSAudit table.
+func portalCSV(zone, date, user string) string {
+	return fmt.Sprintf("AuditId,Stage,Verb,User,ObjectRef,ResponseStatus,StageReceivedTime [%s]\r\n1,ResponseComplete,get,%s,%s,%s,\"%s, 1:02:03.400 PM\"\r\n", zone,
+		csvCell(`{"username":"`+user+`"}`), csvCell(`{"resource":"secrets","namespace":"shop","name":"orders-db"}`), csvCell(`{"code":200}`), date)
+}
+
+func TestPortalCSV(t *testing.T) {
+	for user, isWindows1252 := range map[string]bool{"zoë€": false, "zo\xeb\x80": true, "zoë\x80": true} {
+		out, err := run(t, whoDB+" --strict --by zoë€ -o json", portalCSV("UTC", "5/14/2026", user))
+		require.NoError(t, err)
+		assert.Contains(t, out, `"time":"2026-05-14T13:02:03.4Z"`)
+		assert.Contains(t, out, "AKSAudit table has no impersonated users")
+		assert.Equal(t, isWindows1252, strings.Contains(out, "read as Windows-1252"))
+	}
+}
+
+func TestUnrelatedFiles(t *testing.T) {
+	log := lines(auditlog.Mint(start, 3)) + patch + "\n" + get + "\n"
+	for _, question := range []string{whoDB + " -o json", whoDB + " -o csv", whoDB, "exposure ben --log LOGS -o json", "exposure ben --log LOGS -o csv"} {
+		t.Run("the result of "+question, func(t *testing.T) {
+			result, err := run(t, question, log)
+			require.NoError(t, err)
+			out, err := run(t, whoDB+" --strict", log, result)
+			require.NoError(t, err)
+			assert.Contains(t, out, "a result of who or exposure")
+		})
+	}
+	for name, file := range unrelatedFiles {
+		t.Run(name, func(t *testing.T) {
+			_, err := run(t, whoDB+" --strict", log, file)
+			assert.NoError(t, err)
+			_, err = run(t, whoDB+"/*", log, file)
+			assert.Error(t, err, "if it is named")
+		})
+	}
+	t.Run("a late request for a Secret", func(t *testing.T) {
+		_, err := run(t, whoDB, log, strings.Repeat(unrelatedFiles["an access log"], 2000)+`{"request_uri":"/api/v1/secrets"}`)
+		assert.ErrorContains(t, err, "incomplete")
+	})
+}
+
+func TestPagesInFiles(t *testing.T) {
+	page := func(members string) string { return `{"events":[` + get + "]" + members + "}\n" }
+	next, last, forward := page(`,"nextToken":"a"`), page(""), page(`,"nextForwardToken":"f"`)
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		files     files
+		isCovered bool
+	}{
+		"in numeric order":          {files{"p9.json": next, "p10.json": next, "p11.json": last}, true},
+		"named by offset":           {files{"from0": page(`,"total":2`), "from500": page(`,"total":2`)}, true},
+		"a repeated token":          {files{"p1": forward, "p2": `{"events":[],"nextForwardToken":"f"}`}, true},
+		"an empty page, not last":   {files{"p1": forward, "p2": `{"events":[],"nextForwardToken":"g"}`}, false},
+		"a page that is kept twice": {files{"p1": forward, "p2": forward}, false},
+		"twice in one file":         {files{"p": forward + forward}, false},
+		"a missing number":          {files{"p1": next, "p3": last}, false},
+		"a missing last page":       {files{"p1": last, "p2": next}, false},
+		"another name":              {files{"a1": next, "b2": last}, false},
+		"a query for each day":      {files{"2026-05-03.json": next, "2026-05-04.json": last}, false},
+		"a log that is no page":     {files{"p1": next, "p2": get + "\n"}, false},
+		"another total":             {files{"p1": page(`,"total":2`), "p2": last}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			directory := t.TempDir()
+			for name, text := range c.files {
+				require.NoError(t, os.WriteFile(filepath.Join(directory, name), []byte(text), 0o600))
+			}
+			out, err := run(t, "who secret/orders-db -n shop --strict --log "+directory)
+			assert.Equal(t, c.isCovered, err == nil, out)
+		})
+	}
+}
