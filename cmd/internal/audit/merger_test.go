@@ -70,7 +70,7 @@ func TestUnfinishedRequestsLeaveMemoryAndStayExact(t *testing.T) {
 				m.Add(e, "")
 			}
 		}
-		require.Equal(t, writable, len(m.pending.events) <= maxUnfinished)
+		require.Equal(t, writable, m.pending.open.batches+m.pending.received.batches > 0)
 		for n := 1; n < requests; n += 3 {
 			m.Add(auditlog.Refused(watchAt(n)), "")
 		}

@@ -518,7 +518,7 @@ func TestOthersSecretsAreSpooled(t *testing.T) {
 	c := NewCollector(Subject{User: "jane"}, time.Time{}, time.Time{})
 	defer c.Close()
 	feed(t, c, s)
-	assert.Less(t, len(c.everyone.recent)+len(c.everyone.spooled.records), maxRecent+spoolBatch)
+	assert.Less(t, len(c.everyone.recent), maxRecent)
 	rows, _, err := c.Rows(nil, own, "")
 	require.NoError(t, err)
 	require.Len(t, rows, 1)
@@ -528,8 +528,9 @@ func TestOthersSecretsAreSpooled(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
 	c = NewCollector(Subject{User: "jane"}, time.Time{}, time.Time{})
 	feed(t, c, s)
-	_, _, err = c.Rows(nil, own, "")
-	assert.ErrorContains(t, err, "set TMPDIR")
+	inMemory, _, err := c.Rows(nil, own, "")
+	require.NoError(t, err)
+	assert.Equal(t, rows, inMemory)
 }
 
 func feed(t *testing.T, c *Collector, s script) {

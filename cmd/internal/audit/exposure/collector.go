@@ -95,8 +95,8 @@ func NewCollector(subject Subject, since, until time.Time) *Collector {
 
 // Close removes the temporary files.
 func (c *Collector) Close() {
-	if c.everyone.spooled.close(); c.tokens.deferred != nil {
-		c.tokens.deferred.close()
+	if c.everyone.spooled.Close(); c.tokens.deferred != nil {
+		c.tokens.deferred.Close()
 	}
 }
 

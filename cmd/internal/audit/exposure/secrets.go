@@ -78,7 +78,7 @@ func keepsValue(e *event.Event) bool {
 // histories holds those of all Secrets until the subject's are known.
 type histories struct {
 	recent  map[object]history
-	spooled spool[history]
+	spooled audit.Spool[history]
 }
 
 func (all *histories) add(e *event.Event) {
@@ -108,7 +108,7 @@ func (all *histories) add(e *event.Event) {
 
 func (all *histories) spill() {
 	for _, h := range all.recent {
-		all.spooled.add(h)
+		all.spooled.Add(h)
 	}
 	clear(all.recent)
 }
@@ -117,7 +117,7 @@ func (all *histories) spill() {
 func (c *Collector) loadHistories(passwords map[object]*password) error {
 	c.everyone.spill()
 	listed := 0
-	return c.everyone.spooled.each(func(h history) {
+	return c.everyone.spooled.Each(func(h history) {
 		key := h.key()
 		account, _ := credentialOf(key)
 		_, known := c.histories[key]

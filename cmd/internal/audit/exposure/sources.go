@@ -76,7 +76,7 @@ func (s *Search) readLogs(ctx context.Context) error {
 		},
 	}
 	if !canReadAgain(s.Logs) {
-		s.tokens.deferred = &spool[event.Event]{}
+		s.tokens.deferred = &audit.Spool[event.Event]{}
 	}
 	if err := s.readRequests(ctx, files); err != nil {
 		return err

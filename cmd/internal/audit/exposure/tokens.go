@@ -12,8 +12,8 @@ import (
 // it takes another round: a second search, or for a pipe a replay of all ServiceAccounts' requests.
 type issuedTokens struct {
 	followed map[string]bool
-	pending  map[string]string   // usernames by token ID
-	deferred *spool[event.Event] // nil if the source can be read again
+	pending  map[string]string         // usernames by token ID
+	deferred *audit.Spool[event.Event] // nil if the source can be read again
 }
 
 func tokenOf(e *event.Event) string { return attribution.Authentication(e, "credential-id") }
@@ -27,7 +27,7 @@ func (t *issuedTokens) add(e *event.Event) {
 // postpone keeps a request that may turn out to be the subject's.
 func (t *issuedTokens) postpone(e *event.Event) {
 	if t.deferred != nil && strings.HasPrefix(e.User.Username, serviceAccountPrefix) && tokenOf(e) != "" && !isHarmless(e) {
-		t.deferred.add(*e)
+		t.deferred.Add(*e)
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *Collector) followTokens(search func(text string) error) error {
 
 func (c *Collector) replayDeferred() error {
 	merger := audit.NewMerger(c)
-	if err := c.tokens.deferred.each(func(e event.Event) { merger.Add(e, "") }); err != nil {
+	if err := c.tokens.deferred.Each(func(e event.Event) { merger.Add(e, "") }); err != nil {
 		return err
 	}
 	return merger.Flush()
