@@ -27,7 +27,7 @@ const mostCells = 16 << 10
 var (
 	errTooManyCells  = fmt.Errorf("a row must have at most %d cells", mostCells)
 	errSwallowedRows = errors.New("two readings are possible: a quoted cell spans lines that look like rows")
-	columnName       = regexp.MustCompile(`^([\pL@_#$][^"]{0,255})?$`)
+	columnName       = regexp.MustCompile(`^([\pL@_#$][^"]*)?$`)
 )
 
 // A dialect is the layout of a table in text.
@@ -79,14 +79,11 @@ func (d *dialect) readHeader(text, line []byte) bool {
 	}
 	d.start += len(row)
 	isValue := func(cell string) bool {
-		isName := columnName.MatchString(strings.TrimSpace(cell)) && !isUserAgent([]byte(cell))
+		cell = strings.TrimSpace(cell)
+		isName := len(cell) <= longestName && columnName.MatchString(cell) && !isUserAgent([]byte(cell))
 		return !isName && !clientColumn.MatchString(cell)
 	}
 	return !isBlankRow(d.columns) && !slices.ContainsFunc(d.columns, isValue)
-}
-
-func (d *dialect) isRawTSV(text []byte) bool {
-	return d.delimiter == '\t' && hasBareQuote(text, d.delimiter)
 }
 
 func (d *dialect) hasEventField() bool {
@@ -133,9 +130,13 @@ func (d *dialect) fits(rows []byte) bool {
 	return isWide && isNamed
 }
 
-func hasBareQuote(rows []byte, delimiter rune) bool {
+// isRawTSV reports whether rows have a quote inside a cell that is not quoted.
+func (d *dialect) isRawTSV(rows []byte) bool {
+	if d.delimiter != '\t' {
+		return false
+	}
 	reader := csv.NewReader(bytes.NewReader(rows))
-	reader.Comma, reader.FieldsPerRecord = delimiter, -1
+	reader.Comma, reader.FieldsPerRecord = d.delimiter, -1
 	_, err := reader.ReadAll()
 	return errors.Is(err, csv.ErrBareQuote)
 }

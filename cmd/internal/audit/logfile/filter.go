@@ -31,7 +31,6 @@ type Selection struct {
 type filter struct {
 	words, also   *jsonscan.Set
 	match         func(*event.Event) bool
-	texts         []string // of words
 	bareAlso      [][]byte // the words of also, without quotes
 	alsoAfterVerb bool
 	hasName       bool
@@ -48,7 +47,7 @@ func newFilter(s *Selection) *filter {
 	for _, word := range s.Also {
 		bareAlso = append(bareAlso, bytes.Trim([]byte(word), `"\`))
 	}
-	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, s.Words, bareAlso, s.AlsoAfterVerb, s.Name != ""}
+	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, bareAlso, s.AlsoAfterVerb, s.Name != ""}
 }
 
 // hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
@@ -74,14 +73,6 @@ func newSet(texts []string, name string) *jsonscan.Set {
 }
 
 func (f *filter) mentions(text []byte) bool { return f.words == nil || f.words.Contains(text) }
-
-// mentionsSlowly is mentions for unreadable text. It also works for words that cannot be searched for quickly.
-func (f *filter) mentionsSlowly(text []byte) bool {
-	if f.words != nil || f.texts == nil || bytes.Contains(text, []byte(`\u`)) {
-		return f.mentions(text)
-	}
-	return slices.ContainsFunc(f.texts, func(word string) bool { return bytes.Contains(text, []byte(word)) })
-}
 
 // reachesUser reports whether the text after the opening brace of an event is whole up to its user, and so has the request's
 // URI and verb. After a crash, the next event can follow anywhere.
@@ -115,12 +106,12 @@ func wrapsIntact(format envelope.Format, record []byte) bool {
 // isHarmless reports whether a truncated event shows that it is not selected.
 func (f *filter) isHarmless(text []byte) bool {
 	object := jsonscan.Get(text, "objectRef")
-	if f.texts == nil || object == nil || bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
+	if f.words == nil || object == nil || bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
 		return false
 	}
 	head := slices.Concat(text[:cap(text)-cap(object)+len(object)], []byte("}")) // object is a slice of text
 	var e event.Event
-	return json.Unmarshal(head, &e) == nil && e.Verb != "" && e.User.Username != "" && (!f.mentionsSlowly(head) || !f.match(&e))
+	return json.Unmarshal(head, &e) == nil && e.Verb != "" && e.User.Username != "" && (!f.mentions(head) || !f.match(&e))
 }
 
 var (
@@ -146,7 +137,7 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 	bare := bytes.TrimSpace(bytes.ReplaceAll(bytes.ReplaceAll(text, []byte{0}, nil), []byte{'\\'}, nil))
 	count := func(part string) int { return bytes.Count(bare, []byte(part)) }
 	starts := count(envelope.EventStart)
-	mentions := f.mentionsSlowly(bare) || f.mentionsSlowly(text)
+	mentions := f.mentions(bare) || f.mentions(text)
 	if len(bare) == 0 || starts == 0 && count(`"stageTimestamp"`) == 0 && ownMessage.Match(bare[:min(len(bare), 256)]) {
 		return false
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
+const longestName = 256
+
 var (
 	// eventField matches the folded name of a field of an event, or of a copy of one. Clients choose what those contain.
 	eventField = regexp.MustCompile(`(request|response)(object|uri|status|body)|useragent|annotations|objectref|auditid|impersonated|` +
@@ -76,7 +78,7 @@ func classify(raw string) *fieldName {
 type nameCache map[string]*fieldName
 
 func (c nameCache) get(raw []byte) *fieldName {
-	const mostNames, longestName = 10_000, 256
+	const mostNames = 10_000
 	name := c[string(raw)]
 	if name == nil {
 		name = classify(unquote([]byte(`"` + string(raw) + `"`)))
@@ -90,7 +92,7 @@ func (c nameCache) get(raw []byte) *fieldName {
 // isHeader reports whether cells name the column of an audit ID, of a Cloud Logging method or of the original line.
 func isHeader(cells []string) bool {
 	isValue := func(cell string) bool {
-		return (len(cell) > 256 || strings.Contains(cell, `{"`)) && !clientColumn.MatchString(cell)
+		return (len(cell) > longestName || strings.Contains(cell, `{"`)) && !clientColumn.MatchString(cell)
 	}
 	return !slices.ContainsFunc(cells, isValue) && hasName(cells, func(n *fieldName) bool { return n.identifies != 0 || lineField.MatchString(n.folded) })
 }

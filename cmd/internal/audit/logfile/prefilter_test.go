@@ -75,11 +75,3 @@ func TestPrefilterAndSectionsLoseNothing(t *testing.T) {
 		require.EqualValues(t, 1, r.Relevant, "%s, torn before the URI", shape.Name)
 	}
 }
-
-func TestShortWordsStillRuleOutTruncatedEvents(t *testing.T) {
-	f := newFilter(&Selection{Words: []string{"secrets", "bo"}, Match: func(*event.Event) bool { return true }})
-	for user, harmless := range map[string]bool{"kubelet": true, "bo": false} {
-		text := envelope.EventStart + `v1","verb":"create","user":{"username":"` + user + `"},"objectRef":{"resource":"pods"},"requestObject":{"secrets`
-		require.Equal(t, harmless, f.isHarmless([]byte(text)), user)
-	}
-}

@@ -96,7 +96,8 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	var longest, withEvents int64 // lengths of lists; one without events can be a histogram or a schema
 	for _, list := range s.lists {
 		rows, earlier := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}, r.results
-		for element := range jsonscan.Elements(list.array) {
+		element := list.array[:1]
+		for element = range jsonscan.Elements(list.array) {
 			if rows.read(element); r.stopped {
 				return
 			}
@@ -104,7 +105,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		if r.results > earlier {
 			withEvents = max(withEvents, rows.count)
 		}
-		if longest = max(longest, rows.count); !isWholeArray(list.array) {
+		if longest = max(longest, rows.count); !endsAfter(list.array, element) {
 			r.refuse(envelope.ErrSyntax)
 		}
 	}
@@ -125,15 +126,6 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	case hasEncodedData(text), secretPath.Match(text) && !ownMessage.Match(text):
 		r.hasUnread = true
 	}
-}
-
-// isWholeArray reports whether jsonscan.Elements reaches the end of an array, which it does not after a syntax error.
-func isWholeArray(array []byte) bool {
-	rest := array[1:]
-	for element := range jsonscan.Elements(array) {
-		rest = array[cap(array)-cap(element)+len(element):] // element is a slice of array
-	}
-	return string(bytes.Trim(rest, ", \t\r\n")) == "]"
 }
 
 // encodedObject matches the start of a JSON object in base64.

@@ -89,8 +89,11 @@ func mayHoldEvent(text []byte) bool {
 }
 
 func (s *search) object(object []byte, at origin) {
-	members := membersOf(object, s.names)
-	if !endsWithLastMember(object, members) {
+	members, last := membersOf(object, s.names), object[:1]
+	if len(members) > 0 {
+		last = members[len(members)-1].value
+	}
+	if !endsAfter(object, last) {
 		s.readings = append(s.readings, reading{origin: at, text: object})
 		return
 	}
@@ -127,14 +130,9 @@ func (s *search) object(object []byte, at origin) {
 
 func hasValue(value []byte) bool { return string(value) != "null" && string(value) != `""` }
 
-// endsWithLastMember reports whether the members are all of the object, which they are not after a syntax error.
-func endsWithLastMember(object []byte, members []member) bool {
-	rest := object[1:]
-	if len(members) > 0 {
-		last := members[len(members)-1].value
-		rest = object[cap(object)-cap(last)+len(last):] // last is a slice of object
-	}
-	return string(bytes.TrimSpace(rest)) == "}"
+// endsAfter reports whether an object or array has nothing after its last readable value, which is a slice of it.
+func endsAfter(container, last []byte) bool {
+	return len(bytes.Trim(container[cap(container)-cap(last)+len(last):], ", \t\r\n")) == 1
 }
 
 // read adds the reading in which the object is the event.

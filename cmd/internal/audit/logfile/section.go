@@ -411,7 +411,7 @@ func (c *section) event(e event.Event) {
 	}
 	c.cover(e.StageTimestamp)
 	if o := e.ObjectRef; o != nil && o.Resource == "secrets" && o.APIGroup == "" {
-		if c.SecretEvents = true; !c.SecretReads && (e.Verb == "get" || e.Verb == "list") { // some logs have only watches
+		if c.SecretEvents = true; !c.SecretReads && audit.IsGetOrListOfSecrets(&e) { // some logs have only watches
 			c.SecretReads = true
 			c.scan.secretReads.Store(true)
 		}

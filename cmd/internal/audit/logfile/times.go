@@ -16,7 +16,7 @@ var (
 	errUnknownZone  = errors.New(`has a local time without its zone; export it in UTC (Kibana's dateFormat:tz), and end the column's name with " [UTC]"`)
 
 	// zoneSuffix ends the name of a time column in the Azure portal.
-	zoneSuffix = regexp.MustCompile(` \[[^\]]+\]$`)
+	zoneSuffix = regexp.MustCompile(` \[[A-Za-z][^\]]*\]\s*$`)
 	// dateAndClock captures the date, the separator, the clock and the zone.
 	dateAndClock = regexp.MustCompile(`^(.+?)(T|,? | @ |_)(\d\d?:[\d:.,]+(?: [AP]M)?) ?(Z|UTC|[-+][\d:]+)?$`)
 	dateLayouts  = []string{"2006-1-2", "2006/1/2", "1/2/2006", "2/1/2006", "1-2-2006", "2-1-2006", "2.1.2006", "Jan 2, 2006", "2 Jan 2006", "2-Jan-2006"}
@@ -32,7 +32,7 @@ func parseTime(text, column string) (time.Time, error) {
 	if parts == nil {
 		return parseUnixTime(text)
 	}
-	zone, columnZone := parts[4], zoneSuffix.FindString(column)
+	zone, columnZone := parts[4], strings.TrimSpace(zoneSuffix.FindString(column))
 	dates, clocks := timeReadings(parts[1], dateLayouts), timeReadings(parts[3]+strings.TrimSuffix(zone, "UTC"), clockLayouts)
 	mayBeLocal := strings.ContainsAny(parts[2], ",@") || columnZone != ""
 	switch {
@@ -40,7 +40,7 @@ func parseTime(text, column string) (time.Time, error) {
 		return time.Time{}, errNoTime
 	case !dates[0].Equal(dates[len(dates)-1]):
 		return time.Time{}, errUnknownOrder
-	case mayBeLocal && zone == "" && !strings.EqualFold(columnZone, " [UTC]"):
+	case mayBeLocal && zone == "" && !strings.EqualFold(columnZone, "[UTC]"):
 		return time.Time{}, errUnknownZone
 	}
 	midnight := time.Date(0, time.January, 1, 0, 0, 0, 0, time.UTC) // of the day that a clock without a date gets
