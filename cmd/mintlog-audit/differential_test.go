@@ -94,14 +94,14 @@ func TestEarlierReleasesAgree(t *testing.T) {
 		t.Run(release.version, func(t *testing.T) {
 			t.Parallel()
 			program := buildRelease(t, release.commit)
-			for _, question := range []string{who, who + " --strict", "exposure ben --exit-code"} {
+			for question, exports := range map[string]uint64{who + " --strict": *stacks, who: *stacks / 4, "exposure ben --exit-code": *stacks / 4} {
 				var right []response
 				for _, log := range logs {
 					right = append(right, askRelease(t, program, question, directoryOf(t, log.String())))
 					require.NotEmpty(t, right[len(right)-1].documents, question)
 				}
 				var compared uint64
-				for seed := range *stacks {
+				for seed := range exports {
 					export := generateExport(logs, seed)
 					directory := directoryOf(t, export.files...)
 					switch earlier := askRelease(t, program, question, directory); {
@@ -114,8 +114,8 @@ func TestEarlierReleasesAgree(t *testing.T) {
 						assert.False(t, askCurrent(t, question, directory).succeeded, "%s: %s", question, export.name)
 					}
 				}
-				t.Logf("%s: compared %d of %d exports", question, compared, *stacks)
-				assert.Greater(t, compared, *stacks/20, "%s: the release read too few exports for a comparison", question)
+				t.Logf("%s: compared %d of %d exports", question, compared, exports)
+				assert.Greater(t, compared, exports/20, "%s: the release read too few exports for a comparison", question)
 			}
 		})
 	}

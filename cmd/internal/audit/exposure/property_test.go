@@ -95,7 +95,6 @@ func TestExposureAgreesWithModel(t *testing.T) {
 				if seed%8 > 0 { // the whole command is slower
 					continue
 				}
-				w.checkScope(t, seed)
 				w.checkOtherCluster(t, seed, c.subject)
 				w.checkAllClear(t, seed, pick(w, c.subject, c.subject, Subject{User: pick(w, "Jane", "jnae", "oidc:jane")}))
 			}
@@ -107,6 +106,11 @@ func TestExposureAgreesWithModel(t *testing.T) {
 			}
 		})
 	}
+	t.Run("scope", func(t *testing.T) {
+		for seed := range uint64(100) {
+			newWorld(seed, func(sender) bool { return false }).checkScope(t, seed)
+		}
+	})
 }
 
 // checkSecrets compares exactly: the model knows which rows there must be, and in which section.

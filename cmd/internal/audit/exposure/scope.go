@@ -59,7 +59,7 @@ func (s *Search) doubts() (spans []coverage.Span) {
 	}
 	namesPeriod := !s.Since.IsZero() || !s.Until.IsZero() // which the source has checked
 	if end := s.scope.logEnd; !namesPeriod && !end.IsZero() && s.Now.Sub(end) > oldestCopy {
-		doubt(end, "the log ended more than an hour ago", "Add the later files, or set --until to when the access was removed.")
+		doubt(end.Truncate(time.Minute), "the log ended more than an hour ago", "Add the later files, or set --until to when the access was removed.")
 	}
 	for _, path := range s.scope.skipped {
 		doubt(s.Since, fmt.Sprintf("%q was skipped, and may be an export", path), "Convert it, or leave it out.")
