@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // earlierReleases are compared with this version. Add each release's commit after it is published.
@@ -88,10 +90,12 @@ func dropAddedFields(current, earlier any) {
 // TestEarlierReleasesAgree requires the exit status and the JSON of an earlier release wherever those were right. A release
 // is right about a complete export if it responds as it does to the original log, and about a partial one if --strict fails.
 func TestEarlierReleasesAgree(t *testing.T) {
+	need.Extended(t)
 	const who = "who secret/orders-db -n shop"
 	logs := originalLogs()
 	for _, release := range earlierReleases {
 		t.Run(release.version, func(t *testing.T) {
+			need.Command(t, "the history is needed: run git fetch --unshallow", "git", "cat-file", "-e", release.commit)
 			t.Parallel()
 			program := buildRelease(t, release.commit)
 			for question, exports := range map[string]uint64{who + " --strict": *stacks, who: *stacks / 4, "exposure ben --exit-code": *stacks / 4} {

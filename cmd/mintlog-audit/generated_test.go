@@ -14,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 var stacks = flag.Uint64("stacks", 400, "how many exports TestGeneratedExports reads")
@@ -121,7 +122,7 @@ func TestGeneratedExports(t *testing.T) {
 		require.Regexp(t, `(?s)"ann".*"ben"|"ben".*"ann"`, out)
 	}
 	var read, whole int
-	for seed := range *stacks {
+	for seed := range uint64(need.Rounds(100, int(*stacks))) {
 		export := generateExport(logs, seed)
 		out, err := run(t, question, export.files...)
 		assert.NotContains(t, out, `"who":"`+decoyUser, export.name)

@@ -9,9 +9,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestConversionRecipe(t *testing.T) {
+	need.SystemProgram(t, "jq", "jq")
 	page, err := os.ReadFile("../../docs/reference/log-formats.md")
 	require.NoError(t, err)
 	recipe := exec.CommandContext(t.Context(), "sh", "-c", string(regexp.MustCompile(`(?m)^jq .*`).Find(page)))

@@ -18,6 +18,7 @@ import (
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func (s Subject) argument() string { return cmp.Or(s.User, "--token="+s.Token) }
@@ -107,7 +108,7 @@ func TestExposureAgreesWithModel(t *testing.T) {
 		})
 	}
 	t.Run("scope", func(t *testing.T) {
-		for seed := range uint64(100) {
+		for seed := range uint64(need.Rounds(30, 100)) {
 			newWorld(seed, func(sender) bool { return false }).checkScope(t, seed)
 		}
 	})
