@@ -41,7 +41,7 @@ func TestFormatDetection(t *testing.T) {
 		"an event in the header":       "message\trequestObject." + decoyLine + "\n" + patch + "\t\n" + get + "\t\n",
 		"lines without quoting":        "logStreamName,message\na," + patch + "\na," + get + "\n",
 		"text after a long preamble":   strings.Repeat("1 started\n", 20<<10) + patch + " (end)\n" + get + " (end)\n",
-		"a color code in a late word":  strings.ReplaceAll(otherLines(2<<20)+patch+"\n"+get+"\n"+otherLines(2<<10), "secret", "\x1b[31msecret\x1b[m"),
+		"a color code in a late word":  strings.ReplaceAll(otherLines(2<<20)+patch+"\n"+get+"\n"+otherLines(2<<10), "cre", "\x1b[31mcre\x1b[m"),
 		"audit IDs that are not UUIDs": `{"user":` + edited(patch, func(e object) { e["auditID"] = "user" }) + `,"b":` + edited(get, func(e object) { e["auditID"] = "b" }) + "}",
 		"many pairs":                   "[" + pairs(patch) + "," + pairs(get) + "]",
 		"long columns":                 `{"values":[[` + strings.Repeat("1,", 1100) + "2],[" + quote(patch) + "," + quote(get) + "]]}",

@@ -210,6 +210,7 @@ func TestUnreadInputIsNotCovered(t *testing.T) {
 		"gzip in base64":   {[]string{line, base64.StdEncoding.EncodeToString([]byte(auditlog.Gzip(get)))}, "may hold audit events"},
 		"Pub/Sub":          {[]string{line, marshal(object{"data": []byte(loggingEntry(pod, ""))})}, "may hold audit events"},
 		"Parquet":          {[]string{line, "PAR1\x15\x00\x15"}, "may hold audit events"},
+		"a leading zero":   {[]string{line, "\x00\x01\x02\x03"}, "may hold audit events"},
 		"XML":              {[]string{line, "<row><auditID>1</auditID></row>"}, "may hold audit events"},
 		"base64":           {[]string{line, `{"body":"eyJraW5kIjoiRXZlbnQiLCJhcGlW"}`}, "may hold audit events"},
 		"a proxy's log":    {[]string{`{"a":` + line + "}\n" + `{"path":"/api/v1/secrets"}`}, "may hold audit events"},
