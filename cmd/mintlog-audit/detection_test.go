@@ -29,6 +29,7 @@ func TestFormatDetection(t *testing.T) {
 		return csvCell(auditlog.Line(request(1, "ann", "patch", "orders-db", ""), quote(strings.Repeat("x", size))))
 	}
 	rows := csvCell(patch) + ",\n" + csvCell(get) + ",\n"
+	widest := func(cell string) string { return "[" + quote(cell) + strings.Repeat(`,"a"`, 1023) + "]" }
 	pairs := func(line string) string {
 		return `[{"field":"@message","value":` + quote(line) + "}" + strings.Repeat(`,{"field":"a","value":""}`, 1100) + `,{"field":"userAgent","value":` + quote(decoyLine) + "}]"
 	}
@@ -43,6 +44,7 @@ func TestFormatDetection(t *testing.T) {
 		"text after a long preamble":   strings.Repeat("1 started\n", 20<<10) + patch + " (end)\n" + get + " (end)\n",
 		"a color code in a late word":  strings.ReplaceAll(otherLines(2<<20)+patch+"\n"+get+"\n"+otherLines(2<<10), "cre", "\x1b[31mcre\x1b[m"),
 		"audit IDs that are not UUIDs": `{"user":` + edited(patch, func(e object) { e["auditID"] = "user" }) + `,"b":` + edited(get, func(e object) { e["auditID"] = "b" }) + "}",
+		"1,024 columns":                "[" + widest("message") + "," + widest(patch) + "," + widest(get) + "]",
 		"many pairs":                   "[" + pairs(patch) + "," + pairs(get) + "]",
 		"long columns":                 `{"values":[[` + strings.Repeat("1,", 1100) + "2],[" + quote(patch) + "," + quote(get) + "]]}",
 	} {
