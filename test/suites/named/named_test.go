@@ -43,6 +43,7 @@ func TestNamedAccess(t *testing.T) {
 			t.Run("move", c.testMove)
 			t.Run("manifests", c.testManifests)
 			t.Run("refusals", c.testRefusals)
+			t.Run("exposure", c.testExposure)
 			t.Run("unenroll", c.testUnenroll)
 		})
 	}

@@ -3,11 +3,18 @@ package live
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -35,6 +42,28 @@ func (v view) List(ctx context.Context, namespace, name string) (accounts []*aud
 	return accounts, omitted, markForbidden(err)
 }
 
+// CheckServed goes by the AccountSets: a login without an account Secret or a grant is not a Credential, but may still work.
+func (v view) CheckServed(ctx context.Context, namespace string) error {
+	body, err := v.mintlog.Client.Discovery().RESTClient().Get().AbsPath("/apis/mintlog.github.io/v1alpha1").
+		NamespaceIfScoped(namespace, namespace != "").Resource("accountsets").SetHeader("Accept", "application/json").DoRaw(ctx)
+	var sets struct {
+		Items []struct {
+			Metadata metav1.ObjectMeta
+			Status   struct{ Conditions []metav1.Condition }
+		}
+	}
+	if err = cmp.Or(err, json.Unmarshal(body, &sets)); err != nil && !apierrors.IsNotFound(err) { // the CRD is optional
+		return fmt.Errorf("cannot list AccountSets: %w", err)
+	}
+	var unready []string
+	for _, set := range sets.Items {
+		if !meta.IsStatusConditionTrue(set.Status.Conditions, "Ready") {
+			unready = append(unready, set.Metadata.Namespace+"/"+set.Metadata.Name)
+		}
+	}
+	return cli.Unless(unready == nil, "these AccountSets are not ready: "+strings.Join(unready, ", "))
+}
+
 func (view) CanExist(namespace, name string) bool {
 	return len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(name)) == 0
 }
@@ -55,6 +84,7 @@ func accountOf(c *v1alpha1.Credential) *audit.Account {
 
 		HasOutOfBandFinding: slices.ContainsFunc(status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) }),
 	}
+	a.EngineSilent = status.Engine == nil || status.Engine.State == v1alpha1.EngineUnknown
 	a.Hashed = !a.Plaintext && slices.Contains(format.Names(), c.Spec.Format)
 	for _, o := range status.History {
 		a.ID, a.Partial = cmp.Or(a.ID, o.ID), o.Revision > 1 || len(status.DirectWrites) > 0
