@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -103,17 +104,45 @@ func TestPortalCSV(t *testing.T) {
 	}
 }
 
+// A result that is saved beside the logs must not withhold a later all-clear.
+func TestSavedResults(t *testing.T) {
+	refused, ofPod := request(3, "eve", "get", "orders-db", ""), request(4, "pat", "get", "web", "")
+	refused.ResponseStatus.Code, ofPod.ObjectRef.Resource = 403, "pods"
+	log := patch + "\n" + get + "\n" + lines(refused, ofPod, request(5, "velero", "list", "", ""))
+	allClear := "exposure pat --strict --log LOGS --until " + ofPod.StageTimestamp.Add(time.Second).Format(time.RFC3339)
+	for question, formats := range map[string]string{
+		whoDB:                             "table json csv",
+		whoDB + " --denied":               "table",
+		whoDB + " --by velero":            "table",
+		whoDB + " --operation delete":     "table csv",
+		whoDB + " --by nobody --since 1h": "table",
+		"who --log LOGS":                  "table json csv",
+		"exposure ben --log LOGS":         "table wide json csv",
+		"exposure velero --log LOGS":      "table",
+		"exposure pat --log LOGS":         "table",
+		"check LOGS/0":                    "text json",
+	} {
+		for format := range strings.FieldsSeq(formats) {
+			t.Run(question+" -o "+format, func(t *testing.T) {
+				result, err := run(t, question+" -o "+format, lines(auditlog.Mint(start, 3))+log)
+				require.NoError(t, err)
+				out, err := run(t, allClear, log, result)
+				assert.NoError(t, err, "%s\n%s", result, out)
+				assert.Contains(t, out, "a result of who, exposure or check")
+			})
+		}
+	}
+	t.Run("collected by jq --slurp", func(t *testing.T) {
+		result, err := run(t, whoDB+" -o json", log)
+		require.NoError(t, err)
+		row, _, _ := strings.Cut(result, "\n")
+		out, err := run(t, allClear, log, "[\n  "+row+"\n]\n")
+		assert.NoError(t, err, out)
+	})
+}
+
 func TestUnrelatedFiles(t *testing.T) {
 	log := lines(auditlog.Mint(start, 3)) + patch + "\n" + get + "\n"
-	for _, question := range []string{whoDB + " -o json", whoDB + " -o csv", whoDB, "exposure ben --log LOGS -o json", "exposure ben --log LOGS -o csv"} {
-		t.Run("the result of "+question, func(t *testing.T) {
-			result, err := run(t, question, log)
-			require.NoError(t, err)
-			out, err := run(t, whoDB+" --strict", log, result)
-			require.NoError(t, err)
-			assert.Contains(t, out, "a result of who or exposure")
-		})
-	}
 	for name, file := range unrelatedFiles {
 		t.Run(name, func(t *testing.T) {
 			_, err := run(t, whoDB+" --strict", log, file)

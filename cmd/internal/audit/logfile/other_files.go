@@ -17,9 +17,12 @@ var (
 	unrelatedBinary = regexp.MustCompile(`^(?s:.PNG|.ELF|.{6}JFIF|\x00\x05\x16\x07|\x00\x00\x00\x01Bud1)`)
 	// unrelatedText matches an audit policy, and the empty page that ends an export.
 	unrelatedText = regexp.MustCompile(`(?m)^kind: *Policy|\A\{\s*"(events|results|entries)":\s*\[\]`)
-	// ownResult matches the start of the JSON, the CSV and the tables of who and exposure.
-	ownResult = regexp.MustCompile(`^(\{\s*"time": ?"[^"]*",\s*("firstTime"|"namespace": ?"[^"]*",\s*"credential")|\{\s*"(user|token)": ?"[^"]*",\s*"rows"|` +
-		`TIME,FIRST,COUNT,|TIME,NAMESPACE,CREDENTIAL,|ACTION,KIND,NAMESPACE,|(WRITES|READS|ROTATE|CHECK)\r?\n|(Found n|N)othing to rotate)`)
+	// ownResult matches the start of the output of who, exposure and check: JSON, CSV, tables, and then sentences.
+	ownResult = regexp.MustCompile(`^(` +
+		`\[?\s*\{\s*("time": ?"[^"]*",\s*("firstTime"|"namespace": ?"[^"]*",\s*"credential")|"(user|token)": ?"[^"]*",\s*"rows"|"files":\[\{"file":"[^"]*","(format|encoding|error|problems)")|` +
+		`TIME,FIRST,COUNT,|TIME,NAMESPACE,CREDENTIAL,|ACTION,KIND,NAMESPACE,|` +
+		`(REFUSED )?(POSSIBLE )?(WRITES|READS|ROTATE|CHECK)(\r?\n| \()|WHEN +(CREDENTIAL +)?WHAT +WHO|NAMESPACE +NAME +ACCESS|` +
+		`Nothing (found|between|since|before|to rotate)|Found nothing to rotate|No match |[^\s",]+: ([\d,]+ events?, with |format: |line \d+, offset ))`)
 
 	errWorkbook = errors.New("an xlsx workbook; save its sheet as CSV")
 )
@@ -56,7 +59,7 @@ func describeUnsearched(head []byte) (string, suspicion) {
 	case bytes.HasPrefix(head, []byte("PAR1\x15")):
 		return `Parquet; convert it with duckdb -c "COPY (FROM 'FILE.parquet') TO 'FILE.json'"`, showsEvents
 	case ownResult.Match(head) && !bytes.Contains(head, []byte("\n"+envelope.EventStart)):
-		return "a result of who or exposure", unrelated
+		return "a result of who, exposure or check", unrelated
 	}
 	return "", unrelated
 }
