@@ -161,11 +161,16 @@ func TestPagesInFiles(t *testing.T) {
 	page := func(members string) string { return `{"events":[` + get + "]" + members + "}\n" }
 	next, last, forward := page(`,"nextToken":"a"`), page(""), page(`,"nextForwardToken":"f"`)
 	type files = map[string]string
+	tenPages := files{"p10.json": last}
+	for number := 1; number < 10; number++ {
+		tenPages[fmt.Sprintf("p%d.json", number)] = next
+	}
 	for name, c := range map[string]struct {
 		files     files
 		isCovered bool
 	}{
-		"in numeric order":          {files{"p9.json": next, "p10.json": next, "p11.json": last}, true},
+		"in numeric order":          {tenPages, true},
+		"a missing first page":      {files{"p2": next, "p3": last}, false},
 		"named by offset":           {files{"from0": page(`,"total":2`), "from500": page(`,"total":2`)}, true},
 		"a repeated token":          {files{"p1": forward, "p2": `{"events":[],"nextForwardToken":"f"}`}, true},
 		"an empty page, not last":   {files{"p1": forward, "p2": `{"events":[],"nextForwardToken":"g"}`}, false},

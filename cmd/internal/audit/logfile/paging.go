@@ -183,6 +183,9 @@ func joinPages(results []*Result) {
 	}
 	for _, files := range series {
 		numbers := slices.Sorted(maps.Keys(files))
+		if first := files[numbers[0]]; first.hasToken && files[numbers[0]+1] != nil {
+			first.numbers[int64(numbers[0])] = true // tokens cannot show that the first page is missing
+		}
 		for i, number := range numbers[1:] {
 			earlier, later := files[numbers[i]], files[number]
 			if skipsFile := earlier.hasToken && number > numbers[i]+1; !skipsFile && !earlier.isPartial {
