@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
 
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
@@ -20,7 +21,38 @@ import (
 // EnrollAccounts grants access to exactly the Secrets of these accounts, each given as <accountset>.<user>. If the namespace
 // is enrolled as a whole, that access is removed once the new one is in effect.
 func (e *Enroller) EnrollAccounts(ctx context.Context, namespace string, accounts []string) ([]Change, error) {
-	secrets, err := namedaccess.SecretNames(accounts, accountsecret.Name)
+	return e.enrollNamed(ctx, namespace, func() ([]string, error) { return namedaccess.SecretNames(accounts, accountsecret.Name) })
+}
+
+// AddAccounts is like EnrollAccounts, but keeps the accounts that are granted by name, even by a concurrent call.
+func (e *Enroller) AddAccounts(ctx context.Context, namespace string, accounts []string) ([]Change, error) {
+	return e.enrollNamed(ctx, namespace, func() ([]string, error) {
+		granted, err := namedaccess.Enrolled(ctx, e.Client.RbacV1().Roles(namespace))
+		if err != nil {
+			return nil, err
+		}
+		return namedaccess.SecretNames(slices.Concat(accounts, granted), accountsecret.Name)
+	})
+}
+
+func (e *Enroller) namedObjects(namespace string, secrets []string) ([]*rbacv1.Role, []*rbacv1.RoleBinding) {
+	return namedaccess.Objects(namespace, secrets, e.subject(e.Identities.Mint), e.subject(e.Identities.Accounts), e.subject(e.Identities.Projector))
+}
+
+// retryLostRace repeats a conditional write that another writer preceded.
+func retryLostRace(write func() (string, error)) (done string, err error) {
+	backoff := retry.DefaultRetry
+	backoff.Steps, backoff.Jitter = 20, 5
+	lostRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+	err = retry.OnError(backoff, lostRace, func() (err error) {
+		done, err = write()
+		return err
+	})
+	return done, err
+}
+
+func (e *Enroller) enrollNamed(ctx context.Context, namespace string, wantedSecrets func() ([]string, error)) ([]Change, error) {
+	secrets, err := wantedSecrets()
 	if err != nil {
 		return nil, err
 	}
@@ -29,16 +61,16 @@ func (e *Enroller) EnrollAccounts(ctx context.Context, namespace string, account
 		return nil, err
 	}
 	var changes []Change
-	roles, bindings := namedaccess.Objects(namespace, secrets, e.subject(e.Identities.Mint), e.subject(e.Identities.Accounts), e.subject(e.Identities.Projector))
+	roles, bindings := e.namedObjects(namespace, secrets)
 	for _, role := range roles {
-		done, err := e.writeRole(ctx, role)
+		done, err := retryLostRace(func() (string, error) { return e.writeRole(ctx, namespace, role.Name, wantedSecrets) })
 		if err != nil {
 			return changes, fmt.Errorf("write the Role %s in %s: %w", role.Name, namespace, err)
 		}
 		changes = append(changes, Change{Namespace: namespace, Object: "role " + role.Name, Done: done})
 	}
 	for _, binding := range bindings {
-		done, err := e.writeBinding(ctx, binding)
+		done, err := retryLostRace(func() (string, error) { return e.writeBinding(ctx, binding) })
 		if err != nil && !(e.DryRun && apierrors.IsNotFound(err)) { // a dry run has not stored the Role
 			return changes, fmt.Errorf("write the RoleBinding %s in %s: %w", binding.Name, namespace, err)
 		}
@@ -141,9 +173,16 @@ func isAccountSecret(name string) bool {
 	return ok
 }
 
-func (e *Enroller) writeRole(ctx context.Context, want *rbacv1.Role) (done string, err error) {
-	client := e.Client.RbacV1().Roles(want.Namespace)
-	role, err := client.Get(ctx, want.Name, metav1.GetOptions{})
+// writeRole asks for the Secrets after it has read the Role, so its conditional write cannot drop a newer grant.
+func (e *Enroller) writeRole(ctx context.Context, namespace, name string, wantedSecrets func() ([]string, error)) (done string, err error) {
+	client := e.Client.RbacV1().Roles(namespace)
+	role, err := client.Get(ctx, name, metav1.GetOptions{})
+	secrets, secretsErr := wantedSecrets()
+	if secretsErr != nil {
+		return "", secretsErr
+	}
+	roles, _ := e.namedObjects(namespace, secrets)
+	want := roles[slices.IndexFunc(roles, func(r *rbacv1.Role) bool { return r.Name == name })]
 	switch {
 	case apierrors.IsNotFound(err):
 		_, err = client.Create(ctx, want, metav1.CreateOptions{DryRun: e.dryRun()})

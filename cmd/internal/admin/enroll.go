@@ -81,7 +81,7 @@ func (f *enrolFlags) note() string {
 func enrollCommand() *cobra.Command {
 	f := enrolFlags{binds: true}
 	var accounts []string
-	var add, yes, existing bool
+	var add, existing bool
 	c := &cobra.Command{
 		Use:   "enroll NAMESPACE…",
 		Short: "Authorize mintlog to manage the accounts in namespaces",
@@ -90,7 +90,7 @@ accounts, and removes any wider access. mintlog then serves AccountSets and can
 read no other Secret in the namespace. This needs a cluster administrator, and
 is limited to 1,000 accounts per cluster. Without --add, the list replaces the
 previous one. If an account that is declared or has a Secret would lose its
-grant, enroll asks on a terminal, and otherwise warns.
+grant, enroll warns.
 
 Without it, enroll binds the mintlog-mint and mintlog-accounts ClusterRoles.
 mintlog then also serves HelmReleases, and can read every Secret there. You need
@@ -132,11 +132,14 @@ The command is idempotent.`,
 				if err != nil {
 					return nil, err
 				}
-				asks := !yes && !f.dryRun && isTerminal(c.InOrStdin()) && isTerminal(c.ErrOrStderr())
-				if err := review.present(ctx, c.InOrStdin(), c.ErrOrStderr(), asks); err != nil {
-					return nil, err
+				for _, warning := range review.warnings {
+					fmt.Fprintln(c.ErrOrStderr(), "warning:", printable.Escape(warning))
 				}
-				changes, err := e.EnrollAccounts(ctx, namespace, review.granted)
+				enroll := e.EnrollAccounts
+				if add {
+					enroll = e.AddAccounts
+				}
+				changes, err := enroll(ctx, namespace, review.requested)
 				if err == nil && f.output != "" {
 					err = printNamedAccess(c.OutOrStdout(), e.Identities, namespace, review.granted)
 				}
@@ -148,7 +151,7 @@ The command is idempotent.`,
 	c.Flags().StringSliceVar(&accounts, "accounts", nil, "grant only the Secrets of these accounts, each as ACCOUNTSET.USER or as the name of its Secret; replaces the previous list")
 	c.Flags().BoolVar(&add, "add", false, "keep the accounts that are already granted by name")
 	c.Flags().BoolVar(&existing, "existing", false, "bind all enrollments to the installed ServiceAccounts; with --add, keep the former ones for a rollback")
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before accounts lose their grant")
+	c.Flags().BoolP("yes", "y", false, "deprecated: has no effect, because enroll does not ask")
 	c.Flags().VarP(cli.Text{Value: &f.output, Check: cli.OneOf("yaml")}, "output", "o", "yaml: print the Roles and RoleBindings of --accounts")
 	return c
 }

@@ -3,20 +3,15 @@ package admin
 import (
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 
-	"golang.org/x/term"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
-	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/enrolment"
@@ -26,10 +21,10 @@ import (
 
 // An accountsReview is what "enroll --accounts" would grant in a namespace, and what the user must know first.
 type accountsReview struct {
-	namespace     string
-	granted       []string
-	warnings      []string
-	losesAccounts bool
+	namespace string
+	requested []string
+	granted   []string // with --add, also the previous accounts
+	warnings  []string
 }
 
 // reviewAccounts changes nothing. Its error includes the reasons for which EnrollAccounts would refuse.
@@ -39,9 +34,10 @@ func reviewAccounts(ctx context.Context, e *enrolment.Enroller, namespace string
 		return nil, err
 	}
 	declared, setsErr := declaredAccounts(ctx, e.Client, namespace)
-	r := &accountsReview{namespace: namespace, granted: accountNames(requested, declared)}
+	r := &accountsReview{namespace: namespace, requested: accountNames(requested, declared)}
+	r.granted = r.requested
 	if add {
-		r.granted = append(r.granted, previous...)
+		r.granted = slices.Concat(r.requested, previous)
 	}
 	dryRun := *e
 	dryRun.DryRun = true
@@ -57,7 +53,7 @@ func reviewAccounts(ctx context.Context, e *enrolment.Enroller, namespace string
 	slices.Sort(previous)
 	removed := slices.DeleteFunc(slices.Compact(previous), func(account string) bool { return slices.Contains(r.granted, account) })
 	if setsErr != nil && (narrows || len(removed) > 0) {
-		r.warnOfLoss("declared accounts in %s may lose their grant: cannot list AccountSets: %v", namespace, setsErr)
+		r.warn("declared accounts in %s may lose their grant: cannot list AccountSets: %v", namespace, setsErr)
 	}
 	r.checkRemoved(ctx, e.Client, removed, declared)
 	r.checkManagers(ctx, e.Client, plan)
@@ -66,11 +62,6 @@ func reviewAccounts(ctx context.Context, e *enrolment.Enroller, namespace string
 
 func (r *accountsReview) warn(format string, arguments ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, arguments...))
-}
-
-func (r *accountsReview) warnOfLoss(format string, arguments ...any) {
-	r.warn(format, arguments...)
-	r.losesAccounts = true
 }
 
 func endsWholeEnrollment(c enrolment.Change) bool {
@@ -132,11 +123,11 @@ func (r *accountsReview) checkRemoved(ctx context.Context, client kubernetes.Int
 		}
 	}
 	if len(unserved) > 0 {
-		r.warnOfLoss("declared accounts lose their grant: their passwords keep working, but cannot be minted, revoked or listed. To keep them, run %q",
+		r.warn("declared accounts lose their grant: their passwords keep working, but cannot be minted, revoked or listed. To keep them, run %q",
 			namedaccess.Command(r.namespace, unserved...))
 	}
 	if len(stranded) > 0 {
-		r.warnOfLoss("accounts lose their grant before their Secrets are known to be deleted, and mintlog cannot delete those without it. To keep it until then, run %q",
+		r.warn("accounts lose their grant before their Secrets are known to be deleted, and mintlog cannot delete those without it. To keep it until then, run %q",
 			namedaccess.Command(r.namespace, stranded...))
 	}
 }
@@ -162,20 +153,4 @@ func (r *accountsReview) checkManagers(ctx context.Context, client kubernetes.In
 				manager, change.Object, r.namespace)
 		}
 	}
-}
-
-// present prints the warnings. If asks is true and accounts would lose their grant, it returns an error unless the user agrees.
-func (r *accountsReview) present(ctx context.Context, in io.Reader, out io.Writer, asks bool) error {
-	for _, warning := range r.warnings {
-		fmt.Fprintln(out, "warning:", printable.Escape(warning))
-	}
-	if !asks || !r.losesAccounts || cli.Confirm(ctx, in, out, "Remove their grant?") {
-		return nil
-	}
-	return fmt.Errorf("not confirmed, nothing was changed in %s", r.namespace)
-}
-
-func isTerminal(stream any) bool {
-	file, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }

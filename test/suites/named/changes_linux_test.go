@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -55,25 +56,38 @@ func TestEnrollmentChanges(t *testing.T) {
 	t.Run("a second database", func(t *testing.T) {
 		c.newShop(t, "twice", both)
 		const replace = "enroll twice --accounts billing.blue"
-		shown, err := c.onTerminal(t, replace, "")
-		assert.Error(t, err)
-		assert.Contains(t, shown, "[y/N]")
-		assert.Equal(t, orders, granted(t, "twice"))
 		for _, flag := range []string{" --dry-run", " --add", " --yes"} {
-			shown, err = c.onTerminal(t, replace+flag, "n")
+			shown, err := c.onTerminal(t, replace+flag, "n")
 			assert.NoError(t, err, shown)
 			assert.Equal(t, flag != " --add", strings.Contains(shown, "warning"), "%s: %s", flag, shown)
 		}
 		require.NoError(t, c.Sync(t.Context()))
-		_, err = c.try(t, "kubectl credentials revoke orders.blue -n twice --yes")
+		_, err := c.try(t, "kubectl credentials revoke orders.blue -n twice --yes")
 		require.ErrorContains(t, err, "an administrator must run")
 		assert.NotContains(t, err.Error(), "You need")
 
 		assert.NotContains(t, c.combined(t, "mintlog enroll twice "+both), "warning", "billing.blue was never declared")
-		shown, err = c.onTerminal(t, "enroll twice --accounts orders.blue", "y")
+		shown, err := c.onTerminal(t, "enroll twice --accounts orders.blue", "n")
+		assert.NotContains(t, shown, "[y/N]")
 		assert.NoError(t, err, shown)
 		c.follow(t, c.combined(t, "mintlog enroll twice --accounts orders.green"))
 		assert.Equal(t, orders, granted(t, "twice"))
+	})
+	t.Run("concurrent additions", func(t *testing.T) {
+		require.NoError(t, c.AddNamespace(t.Context(), "parallel"))
+		var want []string
+		var group sync.WaitGroup
+		for i := range 6 {
+			want = append(want, fmt.Sprintf("db%d.app.account", i))
+			group.Go(func() {
+				_, err := c.try(t, fmt.Sprintf("mintlog enroll parallel --add --accounts db%d.app", i))
+				assert.NoError(t, err)
+			})
+		}
+		group.Wait()
+		for _, role := range namedaccess.Roles {
+			assert.Equal(t, want, strings.Fields(c.must(t, "kubectl get role -n parallel -o jsonpath={.rules[0].resourceNames[*]} "+role)), role)
+		}
 	})
 	t.Run("the names that enrolled prints", func(t *testing.T) {
 		c.newShop(t, "pasted", both)
