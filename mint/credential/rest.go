@@ -82,7 +82,7 @@ func New(o Options) map[string]rest.Storage {
 	if o.OmitLastChangeMetric {
 		collector = withoutLastChange{collector}
 	}
-	o.Registerer.MustRegister(collector)
+	o.Registerer.MustRegister(collector, rotationCollector{s})
 	m := newMinter(o).initSeries()
 	return map[string]rest.Storage{
 		event.Resource:             s,

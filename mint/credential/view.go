@@ -33,6 +33,7 @@ func secretName(credential string) string { return credential + event.AccountSec
 // tenant's, and so is its history.
 func (s *Storage) view(ctx context.Context, secret *corev1.Secret) *v1alpha1.Credential {
 	c, newest := s.viewer.view(secret)
+	s.addRotation(ctx, secret, c)
 	served, err := servedDefinition(s.cluster, secret.Labels[accountsecret.KindLabel])
 	if err != nil {
 		c.Status.Findings = append(c.Status.Findings, v1alpha1.Finding{

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/webhook"
@@ -36,7 +37,8 @@ type Release struct {
 	ValuesErr         error     // why the values cannot be read: then nothing is known of its accounts
 	CreationTimestamp time.Time // whole seconds of the API server's clock
 	Deleting          bool
-	Restored          bool // it came out of a backup: it is older than its CreationTimestamp
+	Restored          bool   // it came out of a backup: it is older than its CreationTimestamp
+	Rotations         string // its mintlog.github.io/rotations annotation
 
 	ValuesFrom []ValuesEntry // those of spec.valuesFrom that bring accounts' stored forms, in order
 	Suspended  bool          // Flux leaves it alone
@@ -137,6 +139,7 @@ func readMetadata(u *unstructured.Unstructured) *Release {
 	return &Release{
 		Namespace: u.GetNamespace(), Name: u.GetName(), UID: u.GetUID(), ResourceVersion: u.GetResourceVersion(),
 		CreationTimestamp: u.GetCreationTimestamp().Time, Deleting: u.GetDeletionTimestamp() != nil, Restored: u.GetLabels()[restoreLabel] != "",
+		Rotations: u.GetAnnotations()[annotation.Rotations],
 	}
 }
 

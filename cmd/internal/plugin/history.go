@@ -229,5 +229,7 @@ var meanings = map[string]string{
 	"Restored":     "the account Secret was restored, for example from a backup. An old password may work again: mint again if in doubt.",
 	"BrokenLedger": "the account's ledger is corrupt. Mint or revoke to start a new one.",
 	"NotServed":    "the definition of this application kind is invalid or missing. Until a platform administrator fixes it, you can revoke but not mint.",
-	"Gap":          "part of the audit log is missing for this period, which may explain a missing name. A platform administrator can replay it.",
+
+	"RotationOverdue": "the scheduled rotation has not replaced this password. Check that its CronJob exists, and read the log of its last Job.",
+	"Gap":             "part of the audit log is missing for this period, which may explain a missing name. A platform administrator can replay it.",
 }

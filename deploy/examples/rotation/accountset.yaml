@@ -1,7 +1,11 @@
 # Two logins for the existing CloudNativePG Cluster "orders". Requires the chart value definitions.postgres=true.
 apiVersion: mintlog.github.io/v1alpha1
 kind: AccountSet
-metadata: {name: orders}
+metadata:
+  name: orders
+  annotations:
+    # Lets mintlog report an overdue rotation. Keep it in sync with the CronJob.
+    mintlog.github.io/rotations: '[{"credentials": ["orders.blue", "orders.green"], "secret": "orders-db", "every": "30d"}]'
 spec:
   kind: Postgres
   users: {blue: {}, green: {}}

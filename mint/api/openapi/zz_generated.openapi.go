@@ -353,6 +353,13 @@ func schema_mintlog_mint_api_v1alpha1_CredentialSpec(ref common.ReferenceCallbac
 							Format:      "",
 						},
 					},
+					"targetSecret": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The Secret to which a scheduled rotation writes this login, according to the application's mintlog.github.io/rotations annotation.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 				},
 			},
 		},
@@ -543,7 +550,7 @@ func schema_mintlog_mint_api_v1alpha1_Finding(ref common.ReferenceCallback) comm
 				Properties: map[string]spec.Schema{
 					"type": {
 						SchemaProps: spec.SchemaProps{
-							Description: "Unattributed: the operation has no audit event. Mismatch: the audit log has a different user under the operation's audit ID. Conflict: requests by different users match the operation. Skewed: an audit event matches in everything but its time. Uncommitted: the audit log reports a successful operation that is not in the ledger. OutOfBand: the stored password is not the one that the latest operation wrote. Restored: the account Secret was recreated from a copy. BrokenLedger: the ledger cannot be parsed. Gap: an unattributed operation falls in a known gap in the audit log. NotServed: the kind's ApplicationDefinition is invalid or missing, so the account can be revoked but not minted.",
+							Description: "Unattributed: the operation has no audit event. Mismatch: the audit log has a different user under the operation's audit ID. Conflict: requests by different users match the operation. Skewed: an audit event matches in everything but its time. Uncommitted: the audit log reports a successful operation that is not in the ledger. OutOfBand: the stored password is not the one that the latest operation wrote. Restored: the account Secret was recreated from a copy. BrokenLedger: the ledger cannot be parsed. Gap: an unattributed operation falls in a known gap in the audit log. NotServed: the kind's ApplicationDefinition is invalid or missing, so the account can be revoked but not minted. RotationOverdue: a declared rotation is more than two days late in replacing the password.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",

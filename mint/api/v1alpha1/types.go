@@ -45,6 +45,10 @@ type CredentialSpec struct {
 	// served.
 	// +optional
 	NextFormat string `json:"nextFormat,omitempty"`
+	// The Secret to which a scheduled rotation writes this login, according to the application's
+	// mintlog.github.io/rotations annotation.
+	// +optional
+	TargetSecret string `json:"targetSecret,omitempty"`
 }
 
 // ApplicationReference names an application in the credential's namespace.
@@ -237,9 +241,12 @@ type Operation struct {
 	Response string `json:"response,omitempty"`
 }
 
-// FindingNotServed is the one finding that is not about the log: the platform's definition of the application's kind is
+// FindingNotServed is not about the log: the platform's definition of the application's kind is
 // broken or gone.
 const FindingNotServed = "NotServed"
+
+// FindingRotationOverdue means that a declared rotation is more than two days late in replacing the password.
+const FindingRotationOverdue = "RotationOverdue"
 
 // Finding reports a discrepancy between the ledger, the Secret and the audit log, or that the account cannot be
 // minted.
@@ -250,7 +257,7 @@ type Finding struct {
 	// stored password is not the one that the latest operation wrote. Restored: the account Secret was recreated from a
 	// copy. BrokenLedger: the ledger cannot be parsed. Gap: an unattributed operation falls in a known gap in the audit
 	// log. NotServed: the kind's ApplicationDefinition is invalid or missing, so the account can be revoked but not
-	// minted.
+	// minted. RotationOverdue: a declared rotation is more than two days late in replacing the password.
 	Type string `json:"type"`
 	// The revision of the affected operation, if any.
 	// +optional

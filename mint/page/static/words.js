@@ -71,6 +71,7 @@ const meanings = {
   OutOfBand: ['Written directly', 'The current password was written to the Secret, bypassing mintlog. Generate a new one to replace it.'],
   Restored: ['Restored from backup', 'The account appears to have been restored from a backup, so an old password may work again. If in doubt, generate a new one.'],
   BrokenLedger: ['Damaged ledger', 'The ledger of this account is unreadable. Generate a new password or revoke the current one to repair it.'],
+  RotationOverdue: ['Rotation overdue', 'The scheduled rotation has not replaced this password. Check the log of its last Job. Generating a password here would lock out its clients.'],
   NotServed: ['Invalid configuration', 'You cannot generate a password until a platform administrator fixes the application\'s definition. You can still revoke.'],
   Gap: ['Audit log gap', 'Part of the audit log is missing, which may be why a change is unattributed. A platform administrator can replay it from another copy.'],
 };
