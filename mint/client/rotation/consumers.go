@@ -10,6 +10,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
@@ -35,72 +38,128 @@ func terminated(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-// references reports whether a pod reads the keys that a switch writes from files that change, and whether it reads them at
-// startup only.
-func (o Options) references(spec *corev1.PodSpec) (mounted, pinned bool) {
-	return o.referencesKeys(spec, o.data("-", "-"))
+// A read is one use of a Secret by a container.
+type read struct {
+	key      string // empty for all keys
+	pinned   bool   // the value never changes in a running container
+	optional *bool
 }
 
-// readsOnlyPassword reports whether a pod would combine the new password with a username from elsewhere.
-func (o Options) readsOnlyPassword(spec *corev1.PodSpec) bool {
-	withUsername := o.data("-", "-")
-	delete(withUsername, corev1.BasicAuthPasswordKey)
-	mounted, pinned := o.referencesKeys(spec, withUsername)
-	return !mounted && !pinned
-}
-
-func (o Options) referencesKeys(spec *corev1.PodSpec, written map[string][]byte) (mounted, pinned bool) {
-	projects := func(name string, items []corev1.KeyToPath) bool {
-		return name == o.Secret && (len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return written[i.Key] != nil }))
-	}
-	volumes := map[string]bool{}
-	for _, v := range spec.Volumes {
-		volumes[v.Name] = v.Secret != nil && projects(v.Secret.SecretName, v.Secret.Items) ||
-			v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, func(p corev1.VolumeProjection) bool {
-				return p.Secret != nil && projects(p.Secret.Name, p.Secret.Items)
-			})
-	}
+// secretReads returns the reads of a pod, by Secret.
+func secretReads(spec *corev1.PodSpec) map[string][]read {
+	reads := map[string][]read{}
+	mounts := map[string][]corev1.VolumeMount{}
 	containers := slices.Concat(spec.InitContainers, spec.Containers)
 	for _, c := range spec.EphemeralContainers {
 		containers = append(containers, corev1.Container(c.EphemeralContainerCommon))
 	}
 	for _, c := range containers {
 		for _, e := range c.Env {
-			if from := e.ValueFrom; from != nil && from.SecretKeyRef != nil {
-				pinned = pinned || from.SecretKeyRef.Name == o.Secret && written[from.SecretKeyRef.Key] != nil
+			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
+				ref := e.ValueFrom.SecretKeyRef
+				reads[ref.Name] = append(reads[ref.Name], read{ref.Key, true, ref.Optional})
 			}
 		}
 		for _, e := range c.EnvFrom {
-			pinned = pinned || e.SecretRef != nil && e.SecretRef.Name == o.Secret
+			if e.SecretRef != nil {
+				reads[e.SecretRef.Name] = append(reads[e.SecretRef.Name], read{pinned: true})
+			}
 		}
 		for _, m := range c.VolumeMounts {
-			mounted = mounted || volumes[m.Name] && m.SubPath+m.SubPathExpr == ""
-			pinned = pinned || volumes[m.Name] && m.SubPath+m.SubPathExpr != ""
+			mounts[m.Name] = append(mounts[m.Name], m)
 		}
 	}
-	return mounted, pinned
+	project := func(volume, secret string, items []corev1.KeyToPath, optional *bool) {
+		if len(items) == 0 {
+			items = []corev1.KeyToPath{{}}
+		}
+		for _, m := range mounts[volume] {
+			for _, item := range items {
+				reads[secret] = append(reads[secret], read{item.Key, m.SubPath+m.SubPathExpr != "", optional})
+			}
+		}
+	}
+	for _, v := range spec.Volumes {
+		if v.Secret != nil {
+			project(v.Name, v.Secret.SecretName, v.Secret.Items, v.Secret.Optional)
+		} else if v.Projected != nil {
+			for _, source := range v.Projected.Sources {
+				if source.Secret != nil {
+					project(v.Name, source.Secret.Name, source.Secret.Items, source.Secret.Optional)
+				}
+			}
+		}
+	}
+	return reads
 }
 
-// listPods returns the pods that have not terminated, except the one that runs this switch.
-func (s *switcher) listPods(ctx context.Context) ([]planner.Pod, error) {
+// A usage is how a pod reads the login.
+type usage struct {
+	mounted, pinned, username bool
+	otherKeys                 []string
+}
+
+func (u usage) reads() bool { return u.mounted || u.pinned }
+
+// onlyPassword reports whether the pod would combine the new password with a username from elsewhere.
+func (u usage) onlyPassword() bool { return u.reads() && !u.username }
+
+// usage counts a required key that is missing as part of the login, because a pod may have read it before its removal.
+func (l layout) usage(reads []read) (u usage) {
+	for _, r := range reads {
+		held, exists := l[r.key]
+		optional := r.key != "" && r.optional != nil && *r.optional
+		if held.content == annotation.KeyUnrelated && (exists || optional) {
+			u.otherKeys = append(u.otherKeys, r.key)
+			continue
+		}
+		u.mounted, u.pinned = u.mounted || !r.pinned, u.pinned || r.pinned
+		u.username = u.username || held.content != annotation.KeyPassword
+	}
+	return u
+}
+
+// listPodsAt returns the pods that existed at a version of the Secret, which timestamps in whole seconds cannot tell. It
+// returns nil unless that version lies between an earlier list of pods and the present, as it does if both share an etcd.
+func (s *switcher) listPodsAt(ctx context.Context, version, earlierList string) sets.Set[types.UID] {
+	if order, err := resourceversion.CompareResourceVersion(earlierList, version); err != nil || order >= 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	list, err := s.pods.List(ctx, metav1.ListOptions{ResourceVersion: version, ResourceVersionMatch: metav1.ResourceVersionMatchExact})
+	if err != nil {
+		return nil
+	}
+	existing := sets.New[types.UID]()
+	for i := range list.Items {
+		existing.Insert(list.Items[i].UID)
+	}
+	return existing
+}
+
+// observePods adds the pods that have not terminated, except the one that runs this switch.
+func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 	list, err := s.pods.List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, err
+		return err
 	}
+	seen.podsVersion = list.ResourceVersion
 	hostname, _ := os.Hostname()
-	var pods []planner.Pod
 	for i := range list.Items {
 		pod := &list.Items[i]
 		runsThisSwitch := ownerOf(pod).kind == "job" && pod.Name == hostname
 		if !terminated(pod) && !runsThisSwitch {
-			pods = append(pods, s.podOf(pod))
+			p := s.podOf(pod, seen.keys)
+			p.AfterWrite = s.podsAtWrite != nil && !s.podsAtWrite.Has(pod.UID)
+			seen.Pods = append(seen.Pods, p)
 		}
 	}
-	return pods, nil
+	return nil
 }
 
-func (o Options) podOf(pod *corev1.Pod) planner.Pod {
-	p := planner.Pod{Name: pod.Name, Token: pod.Annotations[o.restartAnnotation()], Terminating: pod.DeletionTimestamp != nil, Started: pod.CreationTimestamp.Time}
+func (o Options) podOf(pod *corev1.Pod, keys layout) planner.Pod {
+	p := planner.Pod{Name: pod.Name, Token: pod.Annotations[restartAnnotation(o.Secret)], Terminating: pod.DeletionTimestamp != nil, Started: pod.CreationTimestamp.Time}
 	if owner := ownerOf(pod); owner != (Workload{}) {
 		p.Owner, p.Restartable = owner.String(), owner.restartable()
 	}
@@ -116,16 +175,22 @@ func (o Options) podOf(pod *corev1.Pod) planner.Pod {
 	}
 	// The new pod of a controller counts as started until the scheduler rejects it.
 	p.Unscheduled = pod.Spec.NodeName == "" && pod.Status.Phase == corev1.PodPending && (rejected || p.Owner == "")
-	mounted, pinned := o.references(&pod.Spec)
+	reads := secretReads(&pod.Spec)
+	use := keys.usage(reads[o.Secret])
 	switch {
-	case pinned && !mounted:
+	case use.pinned && !use.mounted:
 		p.Access, p.LastRead = planner.Pinned, lastStart(pod, p.Started)
-	case pinned:
+	case use.pinned:
 		p.Access = planner.Pinned
-	case mounted:
+	case use.mounted:
 		p.Access = planner.Mounted
 	}
-	p.OnlyPassword = p.Access != planner.NoAccess && o.readsOnlyPassword(&pod.Spec)
+	p.OnlyPassword, p.OtherKeys, p.OtherTokens = use.onlyPassword(), use.otherKeys, map[string]string{}
+	for secret := range reads {
+		if secret != o.Secret && p.Access == planner.NoAccess { // a client that has moved here keeps its former token
+			p.OtherTokens[secret] = pod.Annotations[restartAnnotation(secret)]
+		}
+	}
 	return p
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
+var plainKeys = Options{}.layoutOf(map[string][]byte{"host": []byte("db")}, &planner.Record{})
+
 func TestSecretReferences(t *testing.T) {
 	const volume, projected = "volumes: [{name: v, secret: {secretName: db}}]\n", "volumes: [{name: v, projected: {sources: [{secret: {name: db}}]}}]\n"
 	const mount = "containers: [{volumeMounts: [{name: v}]}]"
@@ -23,6 +25,10 @@ func TestSecretReferences(t *testing.T) {
 		"ephemeralContainers: [{envFrom: [{secretRef: {name: db}}]}]":                      {true, true},
 		"containers: [{envFrom: [{configMapRef: {name: db}}]}]":                            {},
 
+		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: removed}}}]}]":                {true, true},
+		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: absent, optional: true}}}]}]": {},
+		"volumes: [{name: v, secret: {secretName: db, optional: true}}]\n" + mount:                    {true, false},
+
 		volume:            {},
 		volume + mount:    {true, false},
 		projected + mount: {true, false},
@@ -33,8 +39,8 @@ func TestSecretReferences(t *testing.T) {
 	} {
 		var spec corev1.PodSpec
 		require.NoError(t, yaml.UnmarshalStrict([]byte(text), &spec))
-		mounted, pinned := Options{Secret: "db"}.references(&spec)
-		assert.Equal(t, want, [2]bool{mounted || pinned, pinned}, text)
+		use := plainKeys.usage(secretReads(&spec)["db"])
+		assert.Equal(t, want, [2]bool{use.reads(), use.pinned}, text)
 	}
 }
 
@@ -64,7 +70,7 @@ status: `+c.status), &pod))
 				}
 				return int(at.Sub(pod.CreationTimestamp.Time).Seconds())
 			}
-			got := Options{Secret: "db"}.podOf(&pod)
+			got := Options{Secret: "db"}.podOf(&pod, plainKeys)
 			assert.Equal(t, planner.Pinned, got.Access)
 			assert.Equal(t, []any{c.unscheduled, c.started, c.lastRead}, []any{got.Unscheduled, seconds(got.Started), seconds(got.LastRead)})
 		})

@@ -50,7 +50,7 @@ func loginOf(c *v1alpha1.Credential) planner.Login {
 	origin := c.Status.Password.Origin
 	l := planner.Login{
 		Password: passwordOf(c), MayBeInUse: client.MayBeInUse(c), Overwritten: client.Overwritten(c),
-		Minted: origin == v1alpha1.OriginMinted, Revoked: origin == v1alpha1.OriginRevoked,
+		Minted: origin == v1alpha1.OriginMinted, Revoked: origin == v1alpha1.OriginRevoked, TargetSecret: c.Spec.TargetSecret,
 	}
 	neverShown := l.Revoked || origin == v1alpha1.OriginNotIssued
 	l.Issued = !neverShown || l.ID == "" || l.Overwritten

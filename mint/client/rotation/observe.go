@@ -3,6 +3,7 @@ package rotation
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,7 +18,9 @@ import (
 type observation struct {
 	planner.Observation
 	secret           *corev1.Secret // its resourceVersion is empty if it does not exist
+	keys             layout
 	rollback         rollback
+	podsVersion      string
 	credentials      [2]*v1alpha1.Credential
 	workloadVersions map[string]string
 }
@@ -31,13 +34,14 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 	if seen.Target, err = s.targetOf(seen.secret, &seen.rollback); err != nil {
 		return nil, err
 	}
+	seen.keys = s.layoutOf(seen.secret.Data, &seen.Target.Record)
 	for i := range seen.credentials {
 		if seen.credentials[i], err = s.readLogin(ctx, i); err != nil {
 			return nil, err
 		}
 		seen.Logins[i] = loginOf(seen.credentials[i])
 	}
-	switch seen.Pods, err = s.listPods(ctx); {
+	switch err = s.observePods(ctx, seen); {
 	case apierrors.IsForbidden(err) && !s.run.Restarts(): // a restart must list pods to wait for the old ones
 		seen.PodsUnknown = true
 	case err != nil:
@@ -56,18 +60,26 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 	return seen, err
 }
 
-// observeWorkload omits a deleted workload, unless the options name it.
+// observeWorkload omits a deleted workload, unless a run that is not scheduled finds none of those that it names.
 func (s *switcher) observeWorkload(ctx context.Context, seen *observation, name string) error {
 	named := slices.Contains(s.run.Restart, name)
-	onlyRecorded := !named && !s.AutoRestart && s.Leaked == ""
+	onlyRecorded := !slices.Contains(s.run.Workloads(&planner.Record{}, seen.Pods), name)
 	switch object, err := s.readWorkload(ctx, name); {
 	case apierrors.IsNotFound(err) && !named:
+	case apierrors.IsNotFound(err):
+		seen.Deleted = append(seen.Deleted, name)
+		newManualRun := s.IfOlder <= 0 && !s.began && !seen.Target.Unfinished()
+		if newManualRun && s.Leaked == "" && len(seen.Deleted) == len(s.run.Restart) {
+			return err
+		}
 	case apierrors.IsForbidden(err) && onlyRecorded: // the planner asks for the missing --restart
 		seen.Workloads = append(seen.Workloads, planner.Workload{Name: name})
+	case apierrors.IsForbidden(err) && !named:
+		return fmt.Errorf("%w: %w", ErrUnlistedClient, err)
 	case err != nil:
 		return err
 	default:
-		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object)), object.ResourceVersion
+		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object, seen.keys)), object.ResourceVersion
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 func observedPod(t *testing.T, text string) planner.Pod {
 	var pod corev1.Pod
 	require.NoError(t, yaml.UnmarshalStrict([]byte(text), &pod))
-	return Options{Secret: "db"}.podOf(&pod)
+	return Options{Secret: "db"}.podOf(&pod, plainKeys)
 }
 
 func TestDeclaration(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -23,6 +24,8 @@ var (
 	ErrInUse = errors.New("no login is known to be idle")
 	// ErrConcurrent means that another run, or a manual edit, changed the target Secret.
 	ErrConcurrent = errors.New("the target Secret was changed concurrently")
+	// ErrUnlistedClient means that a workload reads the Secret, and the run was not told or is not allowed to restart it.
+	ErrUnlistedClient = errors.New("unlisted client")
 )
 
 // Options describe a switch. Namespace, Credentials and Secret are required.
@@ -30,7 +33,7 @@ type Options struct {
 	Namespace string
 	// Credentials are two logins of one application with the same privileges, in any order.
 	Credentials [2]string
-	// Secret names the target Secret, which is created if it does not exist.
+	// Secret names the target Secret, which is created if it does not exist. Every key that holds the login is rewritten.
 	Secret string
 	// URI is a connection URI without user information. If set, it is completed and stored under URIKey.
 	URI    *url.URL
@@ -87,7 +90,7 @@ func (o Options) validate() error {
 		return invalid("--leaked must not be combined with --abort or --if-older")
 	case o.URI == nil:
 		return nil
-	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil:
+	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil, len(annotation.EmbeddedLogins(o.URI.String())) > 0:
 		return invalid("the URI must be SCHEME://HOST[:PORT][/DATABASE], without a username or password")
 	case len(validation.IsConfigMapKey(o.URIKey)) > 0, o.URIKey == corev1.BasicAuthUsernameKey, o.URIKey == corev1.BasicAuthPasswordKey:
 		return invalid("the URI key must be a valid Secret key other than username and password")
@@ -99,7 +102,7 @@ func application(credential string) string {
 	return credential[:strings.LastIndex(credential, ".")+1]
 }
 
-// data returns the keys that a switch writes.
+// data returns the keys that a switch writes even if the Secret lacks them.
 func (o Options) data(username, password string) map[string][]byte {
 	data := map[string][]byte{corev1.BasicAuthUsernameKey: []byte(username), corev1.BasicAuthPasswordKey: []byte(password)}
 	if o.URI != nil {

@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -21,6 +20,11 @@ import (
 
 // preflight sends every request of the plan as a dry run, and prints its warnings.
 func (s *switcher) preflight(ctx context.Context, seen *observation, plan *planner.Plan) error {
+	if plan.Mint != "" || plan.ThenMint != "" {
+		if err := s.checkKeys(seen); err != nil {
+			return err
+		}
+	}
 	if err := s.checkTarget(ctx, seen); err != nil {
 		return err
 	}
@@ -99,18 +103,9 @@ func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credenti
 	return err
 }
 
-// minDistinctive is the length from which a password does not occur in other values by coincidence.
-const minDistinctive = 16
-
 func (s *switcher) checkTarget(ctx context.Context, seen *observation) error {
 	placeholder := s.data("dry-run", "dry-run")
-	current := seen.secret.Data[corev1.BasicAuthPasswordKey]
-	for key, value := range seen.secret.Data {
-		if placeholder[key] == nil && key != rollbackKey && len(current) >= minDistinctive && bytes.Contains(value, current) {
-			return invalid("key %q of secret/%s contains the current password and would become stale: write the URI to it, or remove it", key, s.Secret)
-		}
-	}
-	if err := s.writeTarget(ctx, seen.secret, seen.Target.Record, true, placeholder, metav1.DryRunAll); err != nil || seen.secret.ResourceVersion != "" {
+	if _, err := s.writeTarget(ctx, seen.secret, seen.Target.Record, true, placeholder, metav1.DryRunAll); err != nil || seen.secret.ResourceVersion != "" {
 		return err
 	}
 	// A new Secret is created and then updated. NotFound proves that the update is authorized.

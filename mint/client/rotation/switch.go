@@ -11,14 +11,18 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/dynamic"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
@@ -26,6 +30,9 @@ import (
 // maxFailures limits the conflicts and failed writes of one step. With client.Poll's backoff, they outlast the lag of the
 // mint server's cache.
 const maxFailures = 8
+
+// maxInitialFailures limits the failed reads of a run that has not begun, and so loses nothing if it stops.
+const maxInitialFailures = 3
 
 // A switcher is one run.
 type switcher struct {
@@ -40,11 +47,14 @@ type switcher struct {
 	login     LoginFunc           // checks plaintext; optional
 	confirmed [2]planner.Password // the newest operations that the mint server has confirmed
 	reported  map[string]bool     // summaries and warnings, which a repeated step must not print again
+	began     bool                // its first checks have passed
+
+	podsAtWrite sets.Set[types.UID] // those that existed when it wrote the Secret; nil if unknown
 }
 
 // Switch mints the idle login, writes it to the target Secret, restarts the workloads and revokes the old login. If an
 // earlier switch is unfinished, it finishes that one, and begins another only if the options still call for it. It acts
-// with the identity in config, and waits and retries reads until ctx ends.
+// with the identity in config. Once its first checks have passed, it waits and retries reads until ctx ends.
 func Switch(ctx context.Context, config *rest.Config, options Options) error {
 	s, err := newSwitcher(config, options)
 	if err != nil {
@@ -99,7 +109,7 @@ func (s *switcher) warn(warnings ...string) {
 
 // advance observes until the planner has a step other than waiting, and takes it.
 func (s *switcher) advance(ctx context.Context) (done bool, err error) {
-	failures := 0
+	failures, initialFailures := 0, 0
 	var fatal, unavailable error
 	err = client.Poll(ctx, time.Second, nil, func(ctx context.Context) (string, error) {
 		seen, step, err := s.decide(ctx)
@@ -107,8 +117,13 @@ func (s *switcher) advance(ctx context.Context) (done bool, err error) {
 			return "", ctx.Err()
 		}
 		repeatable := false
+		s.began = s.began || err == nil
 		switch unavailable = nil; {
 		case client.IsTransient(err):
+			if initialFailures++; !s.began && initialFailures == maxInitialFailures {
+				fatal = err
+				return "", nil
+			}
 			s.reportOnce("Waiting: the server is unavailable.")
 			unavailable = err
 			return "", err
@@ -161,6 +176,9 @@ func (s *switcher) decide(ctx context.Context) (*observation, planner.Step, erro
 func errorOf(p *planner.Problem) error {
 	switch p.Cause {
 	case planner.Invalid:
+		if p.Restart != "" {
+			return fmt.Errorf("%w: %w: %s", ErrInvalid, ErrUnlistedClient, p.Text)
+		}
 		return invalid("%s", p.Text)
 	case planner.InUse:
 		return fmt.Errorf("%w: %s", ErrInUse, p.Text)
@@ -179,11 +197,13 @@ func (s *switcher) take(ctx context.Context, seen *observation, step *planner.St
 	s.warn(step.Warnings...)
 	switch step.Action {
 	case planner.Write, planner.Mint:
-		err = s.writeTarget(ctx, seen.secret, step.Record, step.Rollback, nil)
+		_, err = s.writeTarget(ctx, seen.secret, step.Record, step.Rollback, nil)
 	case planner.Publish:
 		err = s.publish(ctx, seen, step)
 	case planner.Restore:
-		err = s.writeTarget(ctx, seen.secret, step.Record, false, seen.rollback.Data)
+		data := seen.keys.rewrite(seen.secret.Data, annotation.LoginOf(seen.rollback.Data)) // for keys that were added since
+		maps.Copy(data, seen.rollback.Data)
+		_, err = s.writeTarget(ctx, seen.secret, step.Record, false, data)
 	case planner.Restart:
 		// The resourceVersion keeps a stalled run from undoing the restart of a later switch.
 		err = s.annotateTemplate(ctx, step.Workload, seen.workloadVersions[step.Workload], step.Record.Token())

@@ -67,6 +67,12 @@ func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Targe
 	password := secret.Data[corev1.BasicAuthPasswordKey]
 	writer, writtenAt := passwordWriter(secret)
 	t := planner.Target{Username: string(secret.Data[corev1.BasicAuthUsernameKey]), HasPassword: len(password) > 0, PasswordAt: writtenAt}
+	t.Copied = annotation.Copied(secret.Annotations)
+	if owner := metav1.GetControllerOf(secret); owner != nil {
+		t.Controller = "the " + owner.Kind + " " + owner.Name
+	} else if annotation.IsCopy(secret.Annotations) {
+		t.Controller = "the controller that copies it from another Secret"
+	}
 	if text, found := secret.Annotations[stateAnnotation]; found {
 		switch err := json.Unmarshal([]byte(text), &t.Record); {
 		case t.Version > stateVersion:
@@ -107,9 +113,13 @@ func hasLogin(uri, username, password string) bool {
 
 // publish writes the new login to the Secret and releases the claim, in one update.
 func (s *switcher) publish(ctx context.Context, seen *observation, step *planner.Step) (err error) {
+	if err := s.checkKeys(seen); err != nil {
+		return err
+	}
 	record := step.Record
 	record.Digest = digest(record.Active.ID, []byte(s.plaintext))
-	data := s.data(record.Active.Username, s.plaintext)
+	data := seen.keys.rewrite(seen.secret.Data, annotation.Login{Username: record.Active.Username, Password: s.plaintext})
+	maps.Copy(data, s.data(record.Active.Username, s.plaintext))
 	if step.Rollback {
 		saved := rollback{MintID: record.Active.ID, Data: map[string][]byte{}, Digest: seen.Target.Digest}
 		for key := range data {
@@ -119,16 +129,20 @@ func (s *switcher) publish(ctx context.Context, seen *observation, step *planner
 			return err
 		}
 	}
-	return s.writeTarget(ctx, seen.secret, record, step.Rollback, data)
+	written, err := s.writeTarget(ctx, seen.secret, record, step.Rollback, data)
+	if err == nil && !s.run.Restarts() { // no token will tell the pods apart
+		s.podsAtWrite = s.listPodsAt(ctx, written.ResourceVersion, seen.podsVersion)
+	}
+	return err
 }
 
 // writeTarget stores the record and merges data into the Secret, provided that the Secret is unchanged since it was read.
 // A nil value removes its key.
-func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, record planner.Record, keepRollback bool, data map[string][]byte, dryRun ...string) error {
+func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, record planner.Record, keepRollback bool, data map[string][]byte, dryRun ...string) (*corev1.Secret, error) {
 	record.Version = stateVersion
 	text, err := json.Marshal(record)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	secret = secret.DeepCopy()
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, stateAnnotation, string(text))
@@ -141,9 +155,7 @@ func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, recor
 		return given && value == nil || key == rollbackKey && !keepRollback
 	})
 	if secret.ResourceVersion == "" {
-		_, err = s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
-	} else {
-		_, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{FieldManager: fieldManager, DryRun: dryRun})
+		return s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
 	}
-	return err
+	return s.secrets.Update(ctx, secret, metav1.UpdateOptions{FieldManager: fieldManager, DryRun: dryRun})
 }

@@ -109,8 +109,7 @@ func (s *switcher) readWorkload(ctx context.Context, workload string) (*workload
 
 // restartAnnotation is the pod annotation that holds the ID of the mint. Each Secret has its own key, so that a workload
 // can use several.
-func (o Options) restartAnnotation() string {
-	name := o.Secret
+func restartAnnotation(name string) string {
 	if len(name) > validation.DNS1123LabelMaxLength {
 		name = fmt.Sprintf("%x", sha256.Sum224([]byte(name)))
 	}
@@ -120,7 +119,7 @@ func (o Options) restartAnnotation() string {
 func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersion, id string, dryRun ...string) error {
 	patch, err := json.Marshal(map[string]any{
 		"metadata": metav1.ObjectMeta{ResourceVersion: resourceVersion},
-		"spec":     map[string]any{"template": map[string]any{"metadata": metav1.ObjectMeta{Annotations: map[string]string{s.restartAnnotation(): id}}}},
+		"spec":     map[string]any{"template": map[string]any{"metadata": metav1.ObjectMeta{Annotations: map[string]string{restartAnnotation(s.Secret): id}}}},
 	})
 	if err == nil {
 		resource, name := s.resource(workload)
@@ -129,15 +128,14 @@ func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersi
 	return err
 }
 
-func (s *switcher) workloadOf(name string, o *workloadObject) planner.Workload {
+func (s *switcher) workloadOf(name string, o *workloadObject, keys layout) planner.Workload {
 	strategy := o.Spec.UpdateStrategy
 	partitioned := strategy.RollingUpdate != nil && strategy.RollingUpdate.Partition != nil && *strategy.RollingUpdate.Partition > 0
-	mounted, pinned := s.references(&o.Spec.Template.Spec)
+	use := keys.usage(secretReads(&o.Spec.Template.Spec)[s.Secret])
 	w := planner.Workload{
-		Name: name, Token: o.Spec.Template.Annotations[s.restartAnnotation()], Reads: mounted || pinned,
+		Name: name, Token: o.Spec.Template.Annotations[restartAnnotation(s.Secret)], Reads: use.reads(), OnlyPassword: use.onlyPassword(),
 		Paused: o.Spec.Paused, Manual: partitioned || strategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
 	}
-	w.OnlyPassword = w.Reads && s.readsOnlyPassword(&o.Spec.Template.Spec)
 	if w.Rollout, w.Failed = o.rollout(); w.Failed && w.Rollout == "" {
 		w.Rollout = "the rollout exceeded its progress deadline"
 	}

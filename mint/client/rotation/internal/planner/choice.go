@@ -117,7 +117,7 @@ func (s *situation) mismatch() *Problem {
 		missing = "auto"
 	}
 	for _, w := range s.Observation.Workloads {
-		if !s.auto() && !s.restarted(&Pod{Owner: w.Name}) {
+		if !s.auto() && s.connected(&w) && !s.restarted(&Pod{Owner: w.Name}) {
 			missing = w.Name
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // TestModel tries every sequence of moves up to a depth, from each initial state, and checks these invariants:
@@ -26,12 +28,16 @@ import (
 // no depth, and a move can come between any two of them. MINTLOG_MODEL_DEPTH adds to each depth.
 func TestModel(t *testing.T) {
 	extra, _ := strconv.Atoi(os.Getenv("MINTLOG_MODEL_DEPTH"))
+	exhaustive := need.Exhaustive(t)
 	for _, c := range []*checker{
 		{name: "any move before any request", depth: 2 + extra, recoverTo: 2 + extra, everyRequest: true, overlap: true, events: true},
 		{name: "two runs that take turns before any write", depth: 3 + extra, recoverTo: 3 + extra, overlap: true},
 		{name: "events between runs that are killed at any write", depth: 4 + extra, recoverTo: 3 + extra, events: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if !exhaustive {
+				c.depth /= 2
+			}
 			c.violations, c.seed, c.recovered = map[string]string{}, maphash.MakeSeed(), map[uint64]bool{}
 			for depth := 1; depth <= c.depth && (len(c.violations) == 0 || reportAll); depth++ { // so that the first trace is a shortest one
 				c.visited = map[uint64]int8{}

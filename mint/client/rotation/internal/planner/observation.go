@@ -15,6 +15,7 @@ type Observation struct {
 	Pods        []Pod      // those that have not terminated
 	PodsUnknown bool       // the caller may not list them
 	Workloads   []Workload // those of Request.Workloads that exist
+	Deleted     []string   // those of Request.Restart that do not
 }
 
 // A Target is the Secret. A missing Secret is an empty one.
@@ -26,6 +27,8 @@ type Target struct {
 	Modified    bool      // it no longer holds what was written for Active
 	Doubt       string    // another reason why its data may be invalid
 	Rollback    *Rollback
+	Controller  string // what else writes its data
+	Copied      bool   // it is marked for copying to other namespaces
 }
 
 // A Rollback describes the copy of the data that an unfinished switch overwrote.
@@ -39,6 +42,7 @@ type Login struct {
 	Issued, MayBeInUse           bool
 	Minted, Revoked, Overwritten bool
 	Unapplied                    string // why the engine has not applied the password, if it reports that
+	TargetSecret                 string // the Secret of its declared rotation
 }
 
 // Access is how a pod reads the login from the Secret.
@@ -63,6 +67,10 @@ type Pod struct {
 	Terminating  bool
 	Started      time.Time // not after its first read, in whole seconds
 	LastRead     time.Time // zero if it may read again
+	AfterWrite   bool      // it did not exist when this run wrote the Secret
+
+	OtherKeys   []string          // the keys that it reads and that hold no login
+	OtherTokens map[string]string // its tokens for the other Secrets that it reads
 }
 
 func (p *Pod) String() string {

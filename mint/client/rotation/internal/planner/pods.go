@@ -31,7 +31,7 @@ func (s *situation) protected(p *Pod) bool {
 	case p.Declared, s.Leaked != "":
 		return false
 	}
-	return p.Access == Pinned || s.StrictPods
+	return p.Access == Pinned || s.StrictPods || len(s.Deleted) > 0 // its workload may have been renamed or mistyped
 }
 
 // An order says whether a pod started before the Secret received its password.
@@ -47,7 +47,7 @@ func (s *situation) order(p *Pod) order {
 	t := &s.Target
 	written, listed := t.PasswordAt, false
 	if t.Written() && !t.Modified {
-		if p.Token != "" && p.Token == t.Token() {
+		if p.AfterWrite || p.Token != "" && p.Token == t.Token() {
 			return after
 		}
 		written, listed = t.WrittenAt, t.TiesListed
@@ -93,7 +93,7 @@ func (s *situation) laggard() (lagging *Workload, reason string) {
 		if !slices.Contains(s.workloads, w.Name) {
 			continue
 		}
-		if w.Token != s.Target.Token() {
+		if w.Token != s.Target.Token() && !s.hasPatched(w.Name) {
 			return w, ""
 		}
 		switch pending, yields := s.rollout(w); {
@@ -107,9 +107,23 @@ func (s *situation) laggard() (lagging *Workload, reason string) {
 	return lagging, reason
 }
 
+func (s *situation) hasPatched(workload string) bool {
+	return strings.Contains(s.patched, workload+",")
+}
+
+// rolledBack reports whether something removed this run's restart from a workload that still needs it.
+func (s *situation) rolledBack(w *Workload) bool {
+	predatesWrite := func(p *Pod) bool { return !p.Terminating && !p.Unscheduled && s.order(p) != after }
+	return w.Token != s.Target.Token() && s.hasPod(w, predatesWrite)
+}
+
 // rollout returns why the run must wait for a restarted workload, or "". The workload yields its turn if it only lacks room
 // for its new pods, or if it would keep the others on a leaked login.
 func (s *situation) rollout(w *Workload) (pending string, yields bool) {
+	leaked := s.Leaked != ""
+	if s.rolledBack(w) {
+		return "its restart was rolled back", leaked
+	}
 	oldPod, keptPod, unscheduled := "", "", false
 	for _, p := range s.Pods {
 		switch {
@@ -122,7 +136,6 @@ func (s *situation) rollout(w *Workload) (pending string, yields bool) {
 			oldPod = p.Name
 		}
 	}
-	leaked := s.Leaked != ""
 	stuckAbort := keptPod != "" && (unscheduled || w.Failed) // what stopped the switch must not stop its abort
 	if oldPod == "" && (leaked || stuckAbort) {
 		return "", true
@@ -183,14 +196,13 @@ func (s *situation) stillUses(p *Pod, l *Login) *Problem {
 func (s *situation) checkRevoke(plan *Plan, l *Login) *Problem {
 	var problem *Problem
 	s.findClient(func(p *Pod) bool {
-		mayEndInTime := plan.NotDue && strings.HasPrefix(p.Owner, "job/") && s.order(p) == after
 		switch {
 		case s.restarted(p) || !s.mayHold(p, l):
 		case !s.protected(p):
 			s.warnUnprotected(plan, p, l)
 		case p.Terminating: // the revoke waits for it
-		case mayEndInTime:
-			plan.warn("%s", s.wouldLose(p, l).Text)
+		case strings.HasPrefix(p.Owner, "job/"):
+			plan.warn("%s delays the revoke of %s until it ends", p, l.Credential)
 		default:
 			problem = s.wouldLose(p, l)
 		}
@@ -259,16 +271,17 @@ func (s *situation) warnUnprotected(plan *Plan, p *Pod, l *Login) {
 // checkWorkloads returns a problem if a restart cannot replace every pod, and warns of workloads that may delay it.
 func (s *situation) checkWorkloads(plan *Plan) *Problem {
 	plan.Restart = s.workloads
-	if s.auto() && !s.anyClient(func(*Pod) bool { return true }) {
-		plan.warn("no running pod reads secret/%s", s.Secret)
+	if problem := s.checkReaders(); problem != nil {
+		return problem
 	}
+	s.warnOfMissingClients(plan)
 	const onlyPassword = "%s reads the password but not the username from secret/%s, and a switch changes both"
 	undoing := plan.Restore || s.Target.Aborted
 	for _, w := range s.Observation.Workloads {
 		switch {
 		case s.skipped(&w):
 			plan.warn("%s is paused or is not replaced by a rolling update: restart its pods yourself", w.Name)
-		case !slices.Contains(s.workloads, w.Name): // only the record of a reverted switch names it
+		case !slices.Contains(s.workloads, w.Name): // only the record names it
 			continue
 		case w.Paused && undoing:
 			plan.warn("%s is paused, and the abort waits until you resume it", w.Name)
@@ -291,4 +304,21 @@ func (s *situation) checkWorkloads(plan *Plan) *Problem {
 		}
 	}
 	return nil
+}
+
+func (s *situation) warnOfMissingClients(plan *Plan) {
+	for _, name := range s.Deleted {
+		plan.warn("%s does not exist, and is skipped", name)
+	}
+	if s.anyClient(func(*Pod) bool { return true }) {
+		return
+	}
+	if s.auto() {
+		plan.warn("no running pod reads the login from secret/%s", s.Secret)
+	}
+	for i := range s.Pods {
+		if p := &s.Pods[i]; p.Access == NoAccess && len(p.OtherKeys) > 0 {
+			plan.warn("%s reads only keys that a switch does not write: %s", p, strings.Join(p.OtherKeys, ", "))
+		}
+	}
 }

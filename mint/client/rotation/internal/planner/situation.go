@@ -28,7 +28,8 @@ func (s *situation) derive() {
 	s.unfinished = t.Unfinished() && t.Active.Username == t.Username && t.HasPassword
 	s.movable = s.unfinished && s.intact()
 	for _, w := range s.Observation.Workloads {
-		requested := s.auto() || slices.Contains(s.Restart, w.Name)
+		// The record is not trusted to name a workload, because anyone who can edit the Secret can write it.
+		requested := s.auto() && s.connected(&w) || slices.Contains(s.Restart, w.Name)
 		if requested && !s.skipped(&w) {
 			s.workloads = append(s.workloads, w.Name)
 		}
@@ -200,7 +201,7 @@ func (s *situation) oldLoginHeld() bool { return s.movable && s.oldHolder() != n
 func (s *situation) abortable() bool { return s.revocable() && s.Target.Rollback != nil }
 
 func (s *situation) revocable() bool {
-	return s.movable && s.old != nil && s.old.ID == s.Target.Previous.ID
+	return s.movable && s.old != nil && s.old.ID == s.Target.Previous.ID && s.whyKeepOld() == ""
 }
 
 func (s *situation) revokeUnapplied() bool {

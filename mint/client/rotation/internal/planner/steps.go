@@ -78,8 +78,7 @@ func (s *situation) planSwitch(plan *Plan, c choice) *Problem {
 	}
 	problem := cmp.Or(s.checkWorkloads(plan), s.checkMint(plan, c.next))
 	if old := s.login(c.previous.Credential); old != nil && old.ID == c.previous.ID && s.Restarts() {
-		plan.Revoke = old.Credential
-		problem = cmp.Or(problem, s.checkRevoke(plan, old))
+		problem = cmp.Or(problem, s.planRevoke(plan, old))
 	}
 	return cmp.Or(problem, s.checkLockedOut(plan))
 }
@@ -168,11 +167,7 @@ func (s *situation) planMove(plan *Plan, record *Record) *Problem {
 	if record.Previous.Credential == "" || record.Previous.ID != s.other.ID {
 		return nil
 	}
-	plan.Revoke = s.other.Credential
-	if s.Abort { // it waits for pods instead
-		return nil
-	}
-	return s.checkRevoke(plan, s.other)
+	return s.planRevoke(plan, s.other)
 }
 
 // planFollowUp announces what remains of the request once the record's work is finished.
@@ -189,6 +184,12 @@ func (s *situation) planFollowUp(plan *Plan, record *Record) {
 
 func (s *situation) planLeak(plan *Plan, switchesAgain bool) {
 	plan.ThenRevoke = s.Leaked
+	if evidence := s.otherTarget(); evidence != "" {
+		plan.warn("%s, whose clients may lose their login", evidence)
+	}
+	if s.Target.Copied {
+		plan.warn("secret/%s is copied to other namespaces, where its clients cannot be seen: restart them yourself", s.Secret)
+	}
 	if switchesAgain {
 		plan.ThenMint = s.partner(s.login(s.Leaked)).Credential
 	}
@@ -215,11 +216,11 @@ func (s *situation) restart() Step {
 	w, reason := s.laggard()
 	undoing := s.Target.Aborted // the condition of a failed rollout is outdated while it is being undone
 	switch {
-	case reason == "" && s.patched == w.Name:
-		return refuse(&Problem{Text: "the restart of " + w.Name + " was rolled back"})
 	case reason == "":
-		s.patched = w.Name
+		s.patched += w.Name + ","
 		return s.resume(Step{Action: Restart, Workload: w.Name, Record: s.Target.Record})
+	case s.rolledBack(w):
+		return refuse(&Problem{Text: "the restart of " + w.Name + " was rolled back: replace its pods yourself, and run the command again"})
 	case w.Failed && !undoing && s.moving:
 		return refuse(&Problem{Fix: w.Name, Text: "the rollout of " + w.Name + " exceeded its progress deadline: fix it and run the command again, or abort the switch"})
 	case w.Paused:
@@ -247,6 +248,9 @@ func (s *situation) awaitRevoke() Step {
 }
 
 func (s *situation) finish() Step {
+	if problem := s.checkReaders(); problem != nil { // a deploy has changed a template since the checks
+		return refuse(problem)
+	}
 	record := s.Target.Record
 	record.Restart, record.Revoke, record.Aborted, record.CatchUp = nil, false, false, false
 	record.TiesListed, record.Ties = !s.PodsUnknown, nil
@@ -258,13 +262,22 @@ func (s *situation) finish() Step {
 	})
 	step := Step{Action: Write, Record: record}
 	for _, name := range s.workloads {
-		step.Report = append(step.Report, "Restarted "+name+"; none of its pods has the old login.")
+		line := "Restarted " + name + "; none of its pods has the old login."
+		switch {
+		case s.whyKeepOld() != "":
+			line = "Restarted " + name + "."
+		case s.Target.CatchUp && !s.hasPatched(name):
+			line = "No pod of " + name + " has the old login."
+		}
+		step.Report = append(step.Report, line)
 	}
 	switch {
 	case s.old == nil:
 		step.Report = append(step.Report, "Nothing to revoke: secret/"+s.Secret+" is not known to have held the other login.")
 	case !s.Restarts():
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because no workload was restarted. Its password works until the next switch.")
+	case !s.old.Revoked && s.whyKeepOld() != "":
+		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because "+s.whyKeepOld()+". Its password works until the next switch.")
 	case !s.old.Revoked:
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because its password has changed since the switch began.")
 	default:

@@ -25,6 +25,7 @@ type row struct {
 }
 
 var table = []row{
+	{"The Secret belongs to other logins or to a controller, or the logins serve another Secret", "Refuse", (*situation).misdirected, (*situation).refuseOwnership},
 	{"Another run or an edit changed the Secret", "Stop with exit code 5", (*situation).overtaken, (*situation).stop},
 	{"The password that this run minted or moves clients to was replaced", "Stop", (*situation).superseded, (*situation).giveUp},
 	{"The engine has not applied that password", "Wait", (*situation).unapplied, (*situation).awaitEngine},
@@ -34,7 +35,7 @@ var table = []row{
 	{"Moving clients, and a workload is not restarted", "Restart it, or wait for its rollout", (*situation).restarting, (*situation).restart},
 	{"Moving clients, and a pod may hold the old login", "Wait", (*situation).oldLoginHeld, (*situation).awaitHolder},
 	{"Moving clients, and an abort is still possible", "Remove the copy of the old password", (*situation).abortable, (*situation).commit},
-	{"Moving clients, and the old password is unchanged", "Revoke it", (*situation).revocable, (*situation).revoke},
+	{"Moving clients, the old password is unchanged, and nothing suggests unseen clients", "Revoke it", (*situation).revocable, (*situation).revoke},
 	{"Moving clients, and the engine has not applied the revoke", "Wait", (*situation).revokeUnapplied, (*situation).awaitRevoke},
 	{"Moving clients, or this run wrote the Secret without `--restart`", "Record the end of the switch", (*situation).finishable, (*situation).finish},
 	{"This run has done what was asked", "Exit with code 0", (*situation).achieved, (*situation).done},
@@ -70,7 +71,7 @@ type Run struct {
 	previous    Password // what Minted replaces in the Secret
 	began       bool     // it has taken a step, so expected is set
 	moving      bool     // it has written Active, or has begun to move clients to it
-	patched     string   // the workload that it restarted last
+	patched     string   // the workloads that it has restarted for Active, each followed by a comma
 	published   bool     // it has written a new password
 	adopted     bool     // it has resumed a switch that satisfies the request
 	finished    bool     // it has completed a switch, an abort or a catch-up
