@@ -25,10 +25,12 @@ rotation.
 
 The command creates two logins that act as the owner, writes one to a new
 Secret, points every workload and CronJob that reads the owner's Secret at it,
-and creates a CronJob that runs switch. It prints its plan and asks first.
+and creates a CronJob that runs switch. It prints its plan and asks first. It
+ends by running that CronJob once, and prints the edits that your manifests need.
 
 If a client cannot be moved, if Flux, Argo CD or Helm would revert a change, or
-if a permission is missing, it changes nothing. Run it again to resume.
+if a permission is missing, it changes nothing. Run it again to resume, to add a
+new workload, or to repair a Cluster that was reapplied or restored.
 
 The old login keeps working until you run the command with --disable-old-login.`
 
@@ -63,10 +65,12 @@ func newAdopt(c *connection) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.request.Every, "every", "", "Rotate when the password is older than this, such as 12h or 30d.")
+	flags.StringVar(&f.request.Schedule, "schedule", "", "Cron schedule on which to check whether a rotation is due. Defaults to the CronJob's own, or else to 03:17 daily (hourly if --every is under 7d).")
+	flags.StringVar(&f.request.TimeZone, "time-zone", "", "Time zone of the schedule, such as Europe/Berlin. Defaults to the CronJob's own, or else to UTC.")
 	flags.StringVar(&f.request.Secret, "to-secret", "", "Secret that the clients move to. Defaults to NAME-db.")
 	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new PostgreSQL roles.")
 	flags.BoolVar(&f.request.Prepare, "prepare", false, "Stop once the new Secret holds a login, so that you can move the clients yourself or in Git.")
-	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "Disable the owner's login after an adoption. Refuses while it has sessions, or anything references its Secret.")
+	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "Reject the owner's connections with a pg_hba rule, after an adoption. Refuses while it has sessions, or anything references its Secret.")
 	flags.StringVar(&f.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
 	flags.Lookup("dry-run").NoOptDefVal = "server"
 	flags.StringVarP(&f.output, "output", "o", "", `With --dry-run, "yaml" prints the objects and patches, and needs no permission to write them.`)
@@ -94,6 +98,8 @@ func (f *adoptFlags) parse(args []string) error {
 	switch {
 	case r.DisableOldLogin && (r.Every != "" || r.Prepare):
 		return usage("--disable-old-login is a separate step, and cannot be used with --every or --prepare")
+	case r.Schedule+r.TimeZone != "" && (r.DisableOldLogin || r.Prepare):
+		return usage("--schedule and --time-zone cannot be used with --prepare or --disable-old-login, which create no CronJob")
 	case r.Every == "" && !r.DisableOldLogin && !r.Prepare:
 		return usage("--every is required")
 	case r.Every != "" && (err != nil || time.Duration(every) < time.Hour):
@@ -135,15 +141,25 @@ func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	for _, note := range plan.Notes {
 		say("Note: " + note + ".")
 	}
+	edits := plan.SourceEdits()
+	conclude := func(lines ...string) {
+		for _, line := range append(lines, edits...) {
+			say(line)
+		}
+	}
 	if len(plan.Steps) == 0 {
-		say("Nothing to do. " + f.outcome(c, plan))
+		conclude("Nothing to do. " + f.outcome(c, plan))
 		return nil
 	}
 	if f.output != "" {
 		return printManifests(t, plan)
 	}
 	if len(plan.Managed) > 0 {
-		hint := nothingChanged + " Make these changes in their source: --dry-run -o yaml prints them. Run with --prepare before you move a client."
+		conclude()
+		hint := nothingChanged + " Deploy the roles, run with --prepare, deploy the Secret's name, and run this command again. --dry-run -o yaml prints all objects for Kustomize."
+		if plan.DisableOldLogin {
+			hint = nothingChanged + " Deploy the rule, and run this command again."
+		}
 		return &failure{err: errors.New(strings.Join(plan.Managed, "\n")), code: exitUsage, hint: hint}
 	}
 	if err := preflightFailure(c, adopter.Preflight(ctx, plan), say); err != nil {
@@ -151,7 +167,7 @@ func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	}
 	switch {
 	case f.dryRun == "server":
-		say("Dry run: nothing was changed.")
+		conclude("Dry run: nothing was changed.")
 		return nil
 	case f.yes:
 	case !t.interactive:
@@ -167,7 +183,7 @@ func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	if plan, err = adopter.Apply(ctx, plan); err == nil {
-		say("Done. " + f.outcome(c, plan))
+		conclude("Done. " + f.outcome(c, plan))
 		return nil
 	}
 	const resume = "Run the same command again to resume."
@@ -206,7 +222,7 @@ func printManifests(t terminal, plan *adopt.Plan) error {
 	}
 	note := "The SQL and the Secret are not in the output: --prepare applies them, and must run before a client moves."
 	if plan.DisableOldLogin {
-		note = "SQL is not in the output: apply the patch, then run the command again without --dry-run and -o."
+		note = "The patch needs spec.postgresql in the source, even if it is empty. Apply it, then run the command again without --dry-run and -o."
 	}
 	fmt.Fprintln(t.err, "Dry run: nothing was changed.", note)
 	_, err = io.WriteString(t.out, manifests)
@@ -237,12 +253,17 @@ func (f *adoptFlags) outcome(c *client, plan *adopt.Plan) string {
 	case !plan.OldLoginEnabled():
 		return fmt.Sprintf("The rotation of secret/%s is set to every %s.", r.Secret, r.Every)
 	}
-	words := []string{"adopt", "cluster/" + r.Cluster, "--disable-old-login"}
+	return fmt.Sprintf("The rotation of secret/%s is set to every %s. The old login still works; to disable it, run: %s", r.Secret, r.Every, adoptCommand(c, r, "--disable-old-login"))
+}
+
+// adoptCommand suggests another run for the same Cluster, Secret and logins.
+func adoptCommand(c *client, r adopt.Request, flags ...string) string {
+	words := append([]string{"adopt", "cluster/" + r.Cluster}, flags...)
 	if r.Secret != r.Cluster+"-db" {
 		words = append(words, "--to-secret", r.Secret)
 	}
 	if r.Logins != [2]string{"blue", "green"} {
-		words = append(words, "--logins", strings.Join(f.logins, ","))
+		words = append(words, "--logins", strings.Join(r.Logins[:], ","))
 	}
-	return fmt.Sprintf("The rotation of secret/%s is set to every %s. The old login still works; to disable it, run: %s", r.Secret, r.Every, c.call("").command(words...))
+	return c.call("").command(words...)
 }

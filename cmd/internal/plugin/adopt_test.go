@@ -14,6 +14,7 @@ func TestAdoptArguments(t *testing.T) {
 		"orders --every 30d":                               "cluster/NAME",
 		"cluster/a cluster/b --every 30d":                  "cluster/NAME",
 		"cluster/orders":                                   "--every is required",
+		"cluster/orders --prepare --time-zone UTC":         "create no CronJob",
 		"cluster/orders --every 30":                        "--every must be",
 		"cluster/orders --every 5m":                        "--every must be",
 		"cluster/orders --every 30d --disable-old-login":   "separate step",

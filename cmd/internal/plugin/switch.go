@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
@@ -27,6 +28,9 @@ username and password to the target Secret, restarts the workloads, and revokes
 the old login once the old pods are gone. Without --restart, or if a rollout
 fails, the old login keeps working. Run the command again to resume, or add
 --abort to return to the old login.
+
+Other keys that hold the login are rewritten too: copies, URIs, JDBC URLs and
+pgpass lines.
 
 It refuses to mint or revoke a login that a running pod took from the Secret at
 startup. With --strict-pods that includes every pod that mounts the Secret. A pod
@@ -48,6 +52,7 @@ type switchFlags struct {
 	restart              []string
 	uri, ifOlder, dryRun string
 	timeout              time.Duration
+	uris                 []string // every value of --uri
 }
 
 func newSwitch(c *connection) *cobra.Command {
@@ -76,14 +81,14 @@ func newSwitch(c *connection) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&s.options.Secret, "to-secret", "", "Secret that receives username and password. It is created if missing; other keys are kept.")
+	flags.StringVar(&s.options.Secret, "to-secret", "", "Secret that receives username and password. It is created if missing; keys that do not hold the login are kept.")
 	flags.StringSliceVar(&s.restart, "restart", nil, "Workload that uses the Secret: deploy/NAME, sts/NAME or ds/NAME. Repeat for each one, or use auto to find them from the running pods.")
 	flags.BoolVar(&s.options.Abort, "abort", false, "Return an unfinished switch to the previous login.")
 	flags.StringVar(&s.options.Leaked, "leaked", "", "Move all clients off this credential and revoke it, even if pods that cannot be restarted lose their login. Implies --restart auto.")
 	flags.BoolVar(&s.options.StrictPods, "strict-pods", false, "Assume that pods which mount the Secret do not reload it, unless they are annotated. Recommended.")
 	flags.StringVar(&s.ifOlder, "if-older", "", "Switch only if the password in the Secret is older than this, such as 12h or 30d. All checks run either way.")
 	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
-	flags.StringVar(&s.uri, "uri", "", "Also store this connection URI, with the username and password inserted.")
+	flags.Var(cli.Text{Value: &s.uri, Check: s.noteURI}, "uri", "Add this connection URI, with the username and password inserted. Later switches update it without this flag.")
 	flags.StringVar(&s.options.URIKey, "uri-key", "uri", "Secret key for --uri.")
 	flags.DurationVar(&s.options.Settle, "settle", 0, "Time to allow the engine to apply the password before the Secret is updated.")
 	flags.DurationVar(&s.timeout, "timeout", 15*time.Minute, "Time limit for the whole switch.")
@@ -91,6 +96,12 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.Lookup("dry-run").NoOptDefVal = "server"
 	s.login.Add(cmd)
 	return cmd
+}
+
+// noteURI leaves the error to parse, because that of a flag would quote a URI that may have a password.
+func (s *switchFlags) noteURI(uri string) error {
+	s.uris = append(s.uris, uri)
+	return nil
 }
 
 func twoNames(cmd *cobra.Command, args []string) error {
@@ -118,6 +129,8 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 		return usage("--restart must not be empty")
 	case given("leaked") && credentialName(o.Leaked) == "":
 		return usage("--leaked must not be empty")
+	case len(slices.Compact(s.uris)) > 1:
+		return usage("--uri must be given once: add one URI per switch, and later switches update them all")
 	case given("uri-key") && !given("uri"):
 		return usage("--uri-key requires --uri")
 	}
@@ -215,6 +228,14 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 	case api.IsTransient(err) && !errors.Is(err, context.DeadlineExceeded): // an outage that outlasted --timeout keeps its code
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		f.code = exitTime
+	}
+	podHoldsLogin := errors.Is(err, rotation.ErrInUse) && errors.Is(err, rotation.ErrInvalid)
+	unlisted := errors.Is(err, rotation.ErrUnlistedClient) || podHoldsLogin && len(s.restart) == 0
+	if unlisted && s.ifOlder != "" {
+		cluster, first, _ := strings.Cut(s.options.Credentials[0], ".")
+		_, second, _ := strings.Cut(s.options.Credentials[1], ".")
+		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, Logins: [2]string{first, second}}
+		f.hint += "\nIf adopt created this schedule, add the workload with: " + adoptCommand(c, request, "--every", s.ifOlder)
 	}
 	if errors.Is(err, api.ErrEngineUnknown) {
 		f.hint += " Set --address for a login check, or --settle DURATION."

@@ -56,7 +56,7 @@ spec:
         spec:
           serviceAccountName: orders-rotation
           restartPolicy: Never
-          securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+          securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: switch
               image: ghcr.io/mintlog/mintlog:0.6.0 # the image that you installed mintlog from

@@ -89,7 +89,6 @@ func TestSwitchChecksConsumers(t *testing.T) {
 			labels       map[string]string
 		}{
 			{"apps/v1 ReplicaSet reports-5d9", " of deployment/reports", map[string]string{"pod-template-hash": "5d9"}},
-			{"batch/v1 Job export", " of job/export", nil},
 			{"", " reads", nil},
 			// An Argo Rollout whose workloadRef is the restarted Deployment.
 			{"apps/v1 ReplicaSet " + a.name + "-5d9", " of replicaset/" + a.name + "-5d9", map[string]string{"app": a.name, "rollouts-pod-template-hash": "5d9"}},
@@ -170,7 +169,7 @@ func TestSwitchThatIsNotDue(t *testing.T) {
 		job := a.addPod(fromEnv, "batch/v1 Job export", nil)
 		a.run(nil, notDue).require(t, 0, "Warning: pod/"+job.Name)
 		pod := a.addPod(fromEnv, "apps/v1 StatefulSet reports", nil)
-		a.run(nil, notDue).require(t, 2, "pod/"+pod.Name)
+		a.run(nil, notDue).require(t, 2, "pod/"+pod.Name).require(t, 2, "kubectl credentials adopt cluster/"+a.name+" --every 30d")
 		a.mint("green")
 		a.run(nil, notDue).require(t, 2, "--idle")
 	})

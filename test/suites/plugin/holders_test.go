@@ -74,6 +74,20 @@ func TestSwitchHolders(t *testing.T) {
 		a.addPod(fromEnv, "", nil)
 		a.runWithoutRestart(nil).require(t, 0, "Minted "+a.name+".blue")
 	})
+	inNewApplication(t, "a pod that Reloader started right after the write", func(t *testing.T, a *application) {
+		a.stopPods()
+		reloaded := false
+		a.runWithoutRestart(func(_ int, r *http.Request, _ func()) {
+			switch {
+			case isMint(r):
+				nextSecond(t)
+			case isWrite(r) && !reloaded && a.target().username == "green":
+				reloaded = true
+				a.addPod(fromEnv, "", nil)
+			}
+		}).require(t, 0, "Wrote")
+		a.runWithoutRestart(nil).require(t, 0, "Minted "+a.name+".blue")
+	})
 	inNewApplication(t, "a login that the Secret never held", func(t *testing.T, a *application) {
 		elsewhere := a.target()
 		a.editTarget(func(s *corev1.Secret) { s.Data = map[string][]byte{"host": []byte("db")} })

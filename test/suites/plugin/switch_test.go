@@ -38,7 +38,6 @@ func TestSwitchAlternatesLoginsAndKeepsOtherKeys(t *testing.T) {
 			"uri": fmt.Appendf(nil, "postgresql://%s:%s@db:5432/orders?sslmode=require", username, password),
 		}, a.secret("-db").Data)
 	}
-	assert.Zero(t, a.run(nil).require(t, 2, `key "uri"`).writes)
 	plugin(t, "wait", a.name+".green", "--for=attributed").require(t, 0, a.serviceAccount())
 }
 
@@ -193,4 +192,16 @@ func TestSwitchCreatesTheSecretForAccountsThatPredateMintlog(t *testing.T) {
 	secret, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().Secrets(namespace).Get(t.Context(), "legacy-db", metav1.GetOptions{})
 	require.NoError(t, err)
 	assert.Equal(t, "green", string(secret.Data["username"]))
+}
+
+func TestSwitchRewritesDerivedKeys(t *testing.T) {
+	t.Parallel()
+	a := newApplication(t)
+	a.patchDeployment(fmt.Sprintf(`[{"op":"remove","path":"/spec/template/spec/containers/0/envFrom"},
+		{"op":"add","path":"/spec/template/spec/containers/0/env","value":[{"name":"URL","valueFrom":{"secretKeyRef":{"name":"%s-db","key":"uri"}}}]}]`, a.name))
+	a.run(nil, "--uri=postgresql://db/app").require(t, 0, "Revoked")
+	leaked := a.target()
+	a.runWithoutRestart(nil, "--leaked="+a.name+".green").require(t, 0, "Restarted deployment/"+a.name)
+	a.assertSwitched(leaked)
+	assert.Equal(t, "postgresql://blue:"+a.target().password+"@db/app", string(a.secret("-db").Data["uri"]))
 }

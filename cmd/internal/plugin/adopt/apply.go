@@ -36,9 +36,15 @@ func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
 			if step.object.GetKind() == "RoleBinding" && apierrors.IsNotFound(err) { // a dry run has not stored the Role
 				err = nil
 			}
+		case setAnnotation:
+			err = a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "patch", Group: resources["AccountSet"].Group, Resource: "accountsets", Name: a.Cluster})
+		case runTrial:
+			err = errors.Join(
+				a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "create", Group: "batch", Resource: "jobs"}),
+				a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "patch", Group: "batch", Resource: "cronjobs", Name: a.scheduleName()}))
 		case awaitLogins:
 			err = a.authorizeLogins(ctx, "get", "")
-		case fillSecret:
+		case fillSecret, copyKeys:
 			secret := authorizationv1.ResourceAttributes{Verb: "update", Resource: "secrets", Name: a.Secret}
 			err = errors.Join(a.authorizeLogins(ctx, "get", ""), a.authorizeLogins(ctx, "create", v1alpha1.MintSubresource), a.authorize(ctx, secret))
 			if err == nil && p.state.target == nil {
@@ -96,7 +102,8 @@ func (p *Plan) checkFinished() error {
 		return fmt.Errorf("the namespace changed during the run: %s", p.Obstacles[0])
 	}
 	for _, step := range slices.Backward(p.Steps) {
-		if !step.recurs {
+		followsOthers := step.action == runTrial && len(p.Steps) > 1
+		if !step.recurs && !followsOthers {
 			return fmt.Errorf("the namespace changed during the run, and this remains: %s", step.Summary)
 		}
 	}
@@ -113,16 +120,24 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 		_, err := a.psql(ctx, step.sql)
 		return err
 	case fillSecret:
-		return rotation.Switch(ctx, a.config, rotation.Options{
-			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret, URI: p.uri, URIKey: uriKey,
+		err := rotation.Switch(ctx, a.config, rotation.Options{
+			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret,
 			IfOlder: math.MaxInt64, Progress: func(line string) { a.Progress("  " + line) },
 		})
+		if errors.Is(err, rotation.ErrUnlistedClient) { // a switch has written the Secret, and the CronJob finishes it
+			return nil
+		}
+		return err
+	case copyKeys:
+		return a.copyKeys(ctx, p.state.source)
+	case runTrial:
+		return a.runTrial(ctx)
 	case awaitRollout:
 		return a.poll(ctx, func(ctx context.Context) (string, error) { return a.pendingMove(ctx, p, step.object) })
 	case awaitNoLogin:
 		return a.poll(ctx, func(ctx context.Context) (string, error) {
 			roles, err := a.readRoles(ctx)
-			if err != nil || !roles[p.cluster.owner].Login {
+			if err != nil || roles[p.cluster.owner].Rejected {
 				return "", err
 			}
 			return p.cluster.owner + " can still log in", nil
@@ -135,7 +150,7 @@ func (a *Adopter) poll(ctx context.Context, check func(context.Context) (string,
 	return api.Poll(ctx, time.Second, func(pending string) { a.Progress("  Waiting: " + pending + ".") }, check)
 }
 
-// grant reads the enrollment again, because EnrollAccounts replaces it and the confirmation may have taken long.
+// grant reads the enrollment again, because a grant by name would end an enrollment of the whole namespace.
 func (a *Adopter) grant(ctx context.Context, p *Plan, dryRun bool) error {
 	objects, err := a.list(ctx, a.Namespace, "Role", "RoleBinding")
 	if err != nil {
@@ -146,7 +161,8 @@ func (a *Adopter) grant(ctx context.Context, p *Plan, dryRun bool) error {
 		return err
 	}
 	enroller := enrolment.Enroller{Client: a.typed, Identities: p.state.installation.identities, DryRun: dryRun}
-	_, err = enroller.EnrollAccounts(ctx, a.Namespace, accounts)
+	logins := a.credentials()
+	_, err = enroller.AddAccounts(ctx, a.Namespace, logins[:])
 	return err
 }
 
@@ -157,6 +173,9 @@ func (a *Adopter) write(ctx context.Context, step Step, dryRun ...string) error 
 		return err
 	}
 	patchType, content := types.MergePatchType, any(o.Object)
+	if step.action == merge { // it keeps what the user has added to the container, such as a CPU limit
+		patchType = types.StrategicMergePatchType
+	}
 	if step.action == patch {
 		operations := step.operations
 		// A workload's operations test what they replace, and an autoscaler may change its generation at any time.

@@ -22,6 +22,8 @@ func TestPreflight(t *testing.T) {
 		"create credentials/mint": "create on credentials/mint orders.blue",
 		"update secrets":          "update on secrets orders-db",
 		"create secrets":          "create on secrets",
+		"create jobs":             "create on jobs",
+		"patch accountsets":       "patch on accountsets orders",
 		"PATCH web":               "Point deployment/web",
 		"PATCH orders":            "managed roles",
 		"POST cronjobs":           "Create cronjob/orders-rotation",
@@ -61,6 +63,7 @@ func TestPreflight(t *testing.T) {
 func TestClientAppearsDuringRun(t *testing.T) {
 	for kind, want := range map[string]string{"CronJob": "this remains: Point cronjob/late", "Pod": "cannot move pod/late"} {
 		w := newWorld(t)
+		w.addClient("Deployment", "web", loginSpec)
 		w.adopt()
 		require.NoError(t, w.plan().checkFinished())
 		w.addClient(kind, "late", loginSpec)

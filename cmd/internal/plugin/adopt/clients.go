@@ -1,9 +1,7 @@
 package adopt
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -26,8 +24,7 @@ var podSpecPaths = map[string]string{
 type reference struct {
 	secret   string
 	namePath string              // JSON pointer to the Secret's name
-	keys     map[string]string   // by JSON pointer; empty if every key is read
-	readers  map[string][]string // the keys that each container sees; every key counts as loginKeys
+	readers  map[string][]string // the keys that each container sees, or allKeys
 }
 
 func references(spec *corev1.PodSpec, root string) (found []reference) {
@@ -37,12 +34,12 @@ func references(spec *corev1.PodSpec, root string) (found []reference) {
 		for i, env := range c.Env {
 			if env.ValueFrom != nil && env.ValueFrom.SecretKeyRef != nil {
 				from, at := env.ValueFrom.SecretKeyRef, fmt.Sprintf("%s/env/%d/valueFrom/secretKeyRef", path, i)
-				found = append(found, reference{from.Name, at + "/name", map[string]string{at + "/key": from.Key}, map[string][]string{c.Name: {from.Key}}})
+				found = append(found, reference{from.Name, at + "/name", map[string][]string{c.Name: {from.Key}}})
 			}
 		}
 		for i, from := range c.EnvFrom {
 			if from.SecretRef != nil {
-				found = append(found, reference{from.SecretRef.Name, fmt.Sprintf("%s/envFrom/%d/secretRef/name", path, i), nil, map[string][]string{c.Name: loginKeys}})
+				found = append(found, reference{from.SecretRef.Name, fmt.Sprintf("%s/envFrom/%d/secretRef/name", path, i), map[string][]string{c.Name: {allKeys}}})
 			}
 		}
 		for _, m := range c.VolumeMounts {
@@ -60,15 +57,11 @@ func references(spec *corev1.PodSpec, root string) (found []reference) {
 	}
 	for i, volume := range spec.Volumes {
 		add := func(secret, at, nameField string, items []corev1.KeyToPath) {
-			keys := map[string]string{}
-			for j, item := range items {
-				keys[fmt.Sprintf("%s/items/%d/key", at, j)] = item.Key
-			}
 			readers := map[string][]string{}
 			for _, m := range mounts[volume.Name] {
 				readers[m.container] = append(readers[m.container], mountedKeys(items, m.subPath)...)
 			}
-			found = append(found, reference{secret, at + "/" + nameField, keys, readers})
+			found = append(found, reference{secret, at + "/" + nameField, readers})
 		}
 		if volume.Secret != nil {
 			add(volume.Secret.SecretName, fmt.Sprintf("%s/volumes/%d/secret", root, i), "secretName", volume.Secret.Items)
@@ -88,7 +81,7 @@ func references(spec *corev1.PodSpec, root string) (found []reference) {
 // mountedKeys returns the keys that a mount of a Secret's volume shows.
 func mountedKeys(items []corev1.KeyToPath, subPath string) (keys []string) {
 	if len(items) == 0 && subPath == "" {
-		return loginKeys
+		return []string{allKeys}
 	}
 	if len(items) == 0 {
 		return []string{subPath}
@@ -149,7 +142,7 @@ func findClients(objects []*object, database types.UID) ([]client, error) {
 		if err := convert(fields, &spec); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", describe(o), err)
 		}
-		clients = append(clients, client{o, root, references(&spec, path), spec.Containers})
+		clients = append(clients, client{o, root, references(&spec, path), slices.Concat(spec.Containers, spec.InitContainers)})
 	}
 	slices.SortFunc(clients, func(a, b client) int { return strings.Compare(describe(a.object), describe(b.object)) })
 	return clients, nil
@@ -194,43 +187,31 @@ func whyImmovable(o *object) string {
 	return ""
 }
 
-// repoint returns the patch that moves a client between Secrets, and the reasons why it would then fail to log in.
-func (c client) repoint(from, to string, keys keyMap, target *corev1.Secret) (patch []operation, problems []string) {
-	read := map[string][]string{} // the new keys, by container
+// repoint returns the patch that moves a client between Secrets.
+func (c client) repoint(from, to string) (patch []operation) {
 	for _, r := range c.references {
-		if r.secret != from && r.secret != to {
-			continue
-		}
-		moves := r.secret == from
-		if moves {
+		if r.secret == from {
 			patch = append(patch, replace(r.namePath, from, to)...)
 		}
-		for _, path := range slices.Sorted(maps.Keys(r.keys)) {
-			switch key := r.keys[path]; {
-			case keys[key] == key:
-			case moves && keys[key] == "":
-				problems = append(problems, fmt.Sprintf("a rotation cannot write the key %q: use username and password, or uri", key))
-			case moves:
-				patch = append(patch, replace(path, key, keys[key])...)
-			case target == nil || target.Data[key] == nil:
-				problems = append(problems, fmt.Sprintf("secret/%s will not have the key %q: use username and password, or uri", to, key))
-			}
-		}
-		if lost := keys.notKept(); moves && len(r.keys) == 0 && len(lost) > 0 {
-			problems = append(problems, fmt.Sprintf("it reads every key, and secret/%s will not have %s: name the keys that it needs", to, strings.Join(lost, ", ")))
-		}
-		for container, seen := range r.readers {
-			for _, key := range seen {
-				read[container] = append(read[container], cmp.Or(keys[key], key))
-			}
+	}
+	return patch
+}
+
+// containerKeys returns the keys that one container reads from these Secrets.
+func (c client) containerKeys(container string, secrets ...string) (keys []string) {
+	for _, r := range c.references {
+		if slices.Contains(secrets, r.secret) {
+			keys = append(keys, r.readers[container]...)
 		}
 	}
-	for _, container := range slices.Sorted(maps.Keys(read)) {
-		if slices.Contains(read[container], usernameKey) != slices.Contains(read[container], passwordKey) {
-			problems = append(problems, fmt.Sprintf("the container %s must read both username and password, because both change", container))
-		}
+	return keys
+}
+
+func (c client) keys(secrets ...string) (keys []string) {
+	for _, container := range c.containers {
+		keys = append(keys, c.containerKeys(container.Name, secrets...)...)
 	}
-	return patch, slices.Compact(problems)
+	return keys
 }
 
 // pendingRollout returns why a workload's pods are not all updated and available, or "".

@@ -9,7 +9,10 @@ import (
 // A databaseRole is what PostgreSQL reports about a role.
 type databaseRole struct {
 	Login, Replication bool
-	Sessions           int
+	Rejected           bool // the loaded pg_hba.conf has a rule that rejects it
+	ConnectionLimit    int
+	MemberOf           []string
+	Sessions           int // of clients
 	Settings           []setting
 }
 
@@ -17,8 +20,11 @@ type databaseRole struct {
 type setting struct{ Database, Name, Value string }
 
 const rolesQuery = `SELECT json_object_agg(rolname, json_build_object(
-  'login', rolcanlogin, 'replication', rolreplication,
-  'sessions', (SELECT count(*) FROM pg_stat_activity WHERE usesysid = r.oid),
+  'login', rolcanlogin, 'replication', rolreplication, 'connectionLimit', rolconnlimit,
+  'memberOf', (SELECT json_agg(pg_get_userbyid(roleid)) FROM pg_auth_members WHERE member = r.oid),
+  'rejected', (SELECT bool_or(user_name = ARRAY[rolname::text] AND address = 'all' AND auth_method = 'reject') AND count(error) = 0
+    AND pg_conf_load_time() >= (pg_stat_file(current_setting('hba_file'))).modification FROM pg_hba_file_rules),
+  'sessions', (SELECT count(*) FROM pg_stat_activity WHERE usesysid = r.oid AND backend_type IN ('client backend', 'walsender')),
   'settings', (SELECT json_agg(json_build_object('database', datname, 'name', split_part(entry, '=', 1), 'value', substr(entry, strpos(entry, '=') + 1)))
     FROM pg_db_role_setting s LEFT JOIN pg_database d ON d.oid = s.setdatabase, unnest(setconfig) entry WHERE setrole = r.oid)))
 FROM pg_roles r`
@@ -67,7 +73,7 @@ func missingSettings(roles map[string]databaseRole, owner, login string) (statem
 // excludesLogins reports whether a pg_hba rule applies to the owner by name, but not to both logins.
 func excludesLogins(rule, owner string, logins [2]string) bool {
 	fields := strings.Fields(strings.ReplaceAll(rule, `"`, ""))
-	if len(fields) < 3 || strings.HasPrefix(fields[0], "#") {
+	if len(fields) < 3 || internalRule.MatchString(rule) {
 		return false
 	}
 	users := strings.Split(fields[2], ",")

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -24,9 +25,7 @@ func (p *Plan) Manifests() (string, error) {
 			}
 			documents = append(documents, objects...)
 		case create, merge:
-			if step.object.GetKind() != "Secret" {
-				documents = append(documents, step.object.Object)
-			}
+			documents = append(documents, step.object.Object)
 		case patch:
 			operations, err := yaml.Marshal(guarded(step.operations))
 			if err != nil {
@@ -51,10 +50,12 @@ func (p *Plan) Manifests() (string, error) {
 	return out.String(), nil
 }
 
+var listElement = regexp.MustCompile(`/(-|\d+)$`)
+
 // guarded makes a patch fail if a field that it adds appears in Git later. Kustomize would replace that field silently.
 func guarded(operations []operation) (all []operation) {
 	for _, o := range operations {
-		if o.Op == "add" && !strings.HasSuffix(o.Path, "/-") {
+		if o.Op == "add" && !listElement.MatchString(o.Path) {
 			all = append(all, operation{"test", o.Path, nil})
 		}
 		all = append(all, o)

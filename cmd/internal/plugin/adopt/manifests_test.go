@@ -43,7 +43,7 @@ func TestManifestsWithKustomize(t *testing.T) {
 	w.request.Prepare = false
 	commit()
 	assert.NotContains(t, string(w.json(web.Object)), "orders-app")
-	assert.Empty(t, w.plan().Steps)
+	assert.Equal(t, []action{setAnnotation, runTrial}, w.actions())
 }
 
 // A patch stays in Git, and is applied again to every later version of its object.

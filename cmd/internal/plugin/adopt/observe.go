@@ -29,7 +29,6 @@ var resources = map[string]schema.GroupVersionResource{
 	"Pod":                   {Version: "v1", Resource: "pods"},
 	"PodTemplate":           {Version: "v1", Resource: "podtemplates"},
 	"ReplicationController": {Version: "v1", Resource: "replicationcontrollers"},
-	"Secret":                {Version: "v1", Resource: "secrets"},
 	"ServiceAccount":        {Version: "v1", Resource: "serviceaccounts"},
 	"Deployment":            {Group: "apps", Version: "v1", Resource: "deployments"},
 	"StatefulSet":           {Group: "apps", Version: "v1", Resource: "statefulsets"},
@@ -40,6 +39,7 @@ var resources = map[string]schema.GroupVersionResource{
 	"Role":                  {Group: rbacv1.GroupName, Version: "v1", Resource: "roles"},
 	"RoleBinding":           {Group: rbacv1.GroupName, Version: "v1", Resource: "rolebindings"},
 	"Cluster":               {Group: "postgresql.cnpg.io", Version: "v1", Resource: "clusters"},
+	"Pooler":                {Group: "postgresql.cnpg.io", Version: "v1", Resource: "poolers"},
 	"AccountSet":            {Group: "mintlog.github.io", Version: "v1alpha1", Resource: "accountsets"},
 	"ApplicationDefinition": {Group: "cozystack.io", Version: "v1alpha1", Resource: "applicationdefinitions"},
 }
@@ -118,6 +118,7 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if s.objects, err = a.list(ctx, a.Namespace, kinds...); err != nil {
 		return nil, err
 	}
+	s.poolers, s.poolersError = a.list(ctx, a.Namespace, "Pooler")
 	s.roles, err = a.readRoles(ctx)
 	return s, err
 }

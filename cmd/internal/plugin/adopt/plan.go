@@ -1,31 +1,33 @@
 package adopt
 
 import (
-	"encoding/base64"
+	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/namedaccess"
-	"github.com/mintlog/mintlog/store/event"
 )
 
 type action int
 
 const (
-	grant        action = iota // add the logins to the namespace's enrollment
-	create                     // create object
-	merge                      // send object as a merge patch
-	patch                      // apply operations to object
-	awaitLogins                // wait until PostgreSQL has both logins
-	execute                    // run sql on the primary
-	fillSecret                 // switch, unless the Secret holds a valid login
-	awaitRollout               // wait until no pod of object reads the owner's Secret
-	awaitNoLogin               // wait until the owner cannot log in
+	grant         action = iota // add the logins to the namespace's enrollment
+	create                      // create object
+	merge                       // send object as a strategic merge patch
+	setAnnotation               // send object, which has only an annotation, as a merge patch
+	patch                       // apply operations to object
+	awaitLogins                 // wait until PostgreSQL has both logins
+	execute                     // run sql on the primary
+	fillSecret                  // switch, unless the Secret holds a valid login
+	copyKeys                    // give the Secret the other keys of the owner's
+	runTrial                    // run a Job from the CronJob
+	awaitRollout                // wait until no pod of object reads the owner's Secret
+	awaitNoLogin                // wait until the owner cannot log in
 )
 
 // A Step is one change, or one wait.
@@ -50,6 +52,14 @@ func replace(path string, old, value any) []operation {
 	return []operation{{"test", path, old}, {"replace", path, value}}
 }
 
+func annotate(o *object, key, value string) Step {
+	change := &object{}
+	change.SetGroupVersionKind(o.GroupVersionKind())
+	change.SetName(o.GetName())
+	change.SetAnnotations(map[string]string{key: value})
+	return Step{action: setAnnotation, object: change}
+}
+
 // A Plan is the work that remains. It may be applied only if it has no Obstacles and nothing is Managed.
 type Plan struct {
 	Request
@@ -61,8 +71,6 @@ type Plan struct {
 	state    *State
 	cluster  cluster
 	clients  []client
-	keys     keyMap
-	uri      *url.URL
 	accounts []string // the namespace's new grant, or nil
 }
 
@@ -75,7 +83,6 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 	if p.clients, err = findClients(s.objects, s.cluster.GetUID()); err != nil {
 		return nil, err
 	}
-	p.keys, p.uri = mapKeys(s.source, s.target)
 	if r.Secret == p.cluster.ownerSecret || isForeign(s.target, s.source, r.credentials()) {
 		p.obstacle("secret/%s holds other data: choose a name with --to-secret", r.Secret)
 		return p, nil
@@ -84,9 +91,16 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		p.obstacle("the owner %q is not a role in PostgreSQL", p.cluster.owner)
 		return p, nil
 	}
-	if flag := p.scheduledTarget(); flag != "" && flag != targetFlag+r.Secret { // two Secrets cannot share the logins
-		p.obstacle("cronjob/%s rotates another Secret: run again with %s", r.scheduleName(), flag)
+	if secret := p.scheduled(targetFlag); secret != "" && secret != r.Secret { // two Secrets cannot share the logins
+		p.obstacle("cronjob/%s rotates another Secret: run again with %s", r.scheduleName(), targetFlag+secret)
 		return p, nil
+	}
+	if rotations, i, _ := p.declared(); i >= 0 && rotations[i].Secret != r.Secret {
+		p.obstacle("the %s annotation of accountset/%s assigns the logins to secret/%s: name that with --to-secret, or remove the annotation", annotation.Rotations, r.Cluster, rotations[i].Secret)
+		return p, nil
+	}
+	if annotation.Copied(s.source.Annotations) {
+		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen or moved: mark secret/%s in the same way, and move them before you disable the old login", p.cluster.ownerSecret, r.Secret)
 	}
 	if !r.Prepare {
 		p.checkManagedOwner()
@@ -99,8 +113,13 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		return nil, err
 	}
 	p.planAccountSet()
-	p.planRoles()
+	if err := p.planRoles(); err != nil {
+		return nil, err
+	}
+	p.checkAccessRules()
+	p.noteDefaultDatabase()
 	p.planSecret()
+	p.planKeys()
 	if r.Prepare {
 		return p, nil
 	}
@@ -121,8 +140,9 @@ func (p *Plan) checkManagedOwner() {
 	}
 }
 
-// OldLoginEnabled reports whether the owner can log in.
-func (p *Plan) OldLoginEnabled() bool { return p.state.roles[p.cluster.owner].Login }
+func (p *Plan) note(format string, args ...any) {
+	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
+}
 
 func (p *Plan) obstacle(format string, args ...any) {
 	p.Obstacles = append(p.Obstacles, fmt.Sprintf(format, args...))
@@ -162,9 +182,10 @@ func (p *Plan) planGrant() (err error) {
 	return nil
 }
 
-func (p *Plan) newObject(apiVersion, kind, name, field string, value map[string]any) *object {
+func (p *Plan) newAccountSet(users map[string]any) *object {
 	return &object{Object: map[string]any{
-		"apiVersion": apiVersion, "kind": kind, "metadata": map[string]any{"namespace": p.Namespace, "name": name}, field: value,
+		"apiVersion": "mintlog.github.io/v1alpha1", "kind": "AccountSet", "metadata": map[string]any{"namespace": p.Namespace, "name": p.Cluster},
+		"spec": map[string]any{"kind": "Postgres", "users": users},
 	}}
 }
 
@@ -172,7 +193,7 @@ func (p *Plan) planAccountSet() {
 	users := map[string]any{p.Logins[0]: map[string]any{}, p.Logins[1]: map[string]any{}}
 	set := p.state.find("AccountSet", p.Cluster)
 	if set == nil {
-		set = p.newObject("mintlog.github.io/v1alpha1", "AccountSet", p.Cluster, "spec", map[string]any{"kind": "Postgres", "users": users})
+		set = p.newAccountSet(users)
 		p.add(Step{action: create, object: set}, "Create %s", describe(set))
 		return
 	}
@@ -194,66 +215,12 @@ func (p *Plan) planAccountSet() {
 	}
 }
 
-func (p *Plan) planRoles() {
-	owner, roles := p.cluster.owner, p.state.roles
-	var operations []operation
-	var statements, settings []string
-	for i, login := range p.Logins {
-		secret := p.credentials()[i] + event.AccountSecretSuffix
-		declared, index := p.cluster.managedRole(login)
-		_, exists := roles[login]
-		inherits := slices.Contains(declared.InRoles, owner) && (declared.Inherit == nil || *declared.Inherit)
-		suitable := inherits && declared.Login && declared.Ensure != "absent" && declared.PasswordSecret.Name == secret
-		switch {
-		case index < 0 && !exists:
-			role := map[string]any{"name": login, "login": true, "inRoles": []string{owner}, "passwordSecret": map[string]string{"name": secret}}
-			operations = append(operations, operation{"add", "/spec/managed/roles/-", role})
-		case !suitable:
-			p.obstacle("the role %s exists, and is not a login of %s with the password in secret/%s: choose other names with --logins", login, owner, secret)
-		}
-		sql, names := missingSettings(roles, owner, login)
-		statements, settings = append(statements, sql...), append(settings, names...)
-	}
-	if roles[owner].Replication {
-		p.obstacle("the role %s has the REPLICATION attribute, which its members do not inherit", owner)
-	}
-	for _, rule := range p.cluster.Spec.PostgreSQL.HBA {
-		if excludesLogins(rule, owner, p.Logins) {
-			p.obstacle("a pg_hba rule names %s, and would not apply to the new logins: write +%[1]s", owner)
-		}
-	}
-	if len(operations) > 0 {
-		if managed := p.cluster.Spec.Managed; managed == nil {
-			operations = slices.Insert(operations, 0, operation{"add", "/spec/managed", map[string]any{"roles": []any{}}})
-		} else if managed.Roles == nil {
-			operations = slices.Insert(operations, 0, operation{"add", "/spec/managed/roles", []any{}})
-		}
-		p.patch(p.state.cluster, operations, "Add the logins to the managed roles of cluster/%s, as members of %s", p.Cluster, owner)
-	}
-	if len(p.Steps) > 0 || len(statements) > 0 || !holdsLogin(p.state.target) {
-		p.add(Step{action: awaitLogins}, "Wait until PostgreSQL has the logins %s and %s", p.Logins[0], p.Logins[1])
-	}
-	if len(statements) > 0 {
-		slices.Sort(settings)
-		p.add(Step{action: execute, sql: strings.Join(statements, "\n")}, "Make the logins act as %s, with ALTER ROLE SET %s", owner, strings.Join(slices.Compact(settings), ", "))
-	}
-}
-
 func (p *Plan) planSecret() {
-	target, missing := p.state.target, map[string]any{}
-	for _, key := range addressKeys {
-		if value, found := p.state.source.Data[key]; found && (target == nil || target.Data[key] == nil) {
-			missing[key] = base64.StdEncoding.EncodeToString(value)
-		}
+	target := p.state.target
+	if target != nil && (metav1.GetControllerOf(target) != nil || annotation.IsCopy(target.Annotations)) {
+		p.obstacle("a controller writes secret/%s and would revert each rotation: choose a name with --to-secret", p.Secret)
 	}
-	if len(missing) > 0 {
-		step := Step{action: merge, object: p.newObject("v1", "Secret", p.Secret, "data", missing)}
-		if target == nil {
-			step.action = create
-		}
-		p.add(step, "Copy the database's address to secret/%s", p.Secret)
-	}
-	if target != nil && (len(missing) > 0 || !holdsLogin(target)) {
+	if target != nil && !holdsLogin(target) {
 		if manager := gitops.Manager(target); manager != "" {
 			p.obstacle("%s manages secret/%s and would revert each rotation: choose a name with --to-secret", manager, p.Secret)
 		}
@@ -277,7 +244,7 @@ func (p *Plan) checkClients() (workloads []client) {
 		if c.root != c.object || !c.reads(old) && !c.reads(p.Secret) {
 			continue
 		}
-		_, problems := c.repoint(old, p.Secret, p.keys, p.state.target)
+		problems := p.checkKeys(c)
 		immovable := whyImmovable(c.object)
 		switch {
 		case c.GetDeletionTimestamp() != nil:
@@ -311,15 +278,12 @@ func (p *Plan) checkClients() (workloads []client) {
 // planRotation moves one workload at a time, so that a login that does not work stops at the first, and then schedules.
 func (p *Plan) planRotation(workloads []client) error {
 	old := p.cluster.ownerSecret
-	cronJob := p.state.find("CronJob", p.scheduleName())
-	if cronJob != nil && isSet(cronJob, "spec", "suspend") {
-		p.Notes = append(p.Notes, describe(cronJob)+" is suspended, so nothing rotates until you resume it")
-	}
+	cronJob := p.cronJob()
 	var restarted []*object
 	for _, w := range workloads {
-		operations, _ := w.repoint(old, p.Secret, p.keys, p.state.target)
+		operations := w.repoint(old, p.Secret)
 		if len(operations) > 0 {
-			p.patch(w.object, operations, "Point %s at secret/%s%s", describe(w.object), p.Secret, p.describeKeys(w))
+			p.patch(w.object, operations, "Point %s at secret/%s", describe(w.object), p.Secret)
 		}
 		if !isRestartable(w.object) {
 			continue
@@ -333,16 +297,31 @@ func (p *Plan) planRotation(workloads []client) error {
 			p.Notes = append(p.Notes, describe(w.object)+" uses the Recreate strategy, so it is down during each restart")
 		}
 	}
-	objects, err := p.scheduleObjects(restarted)
+	return p.planSchedule(restarted, len(workloads) > 0)
+}
+
+func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
+	const kept = "each password stays valid for one more period, in which you must restart them"
+	copied := p.state.target != nil && annotation.Copied(p.state.target.Annotations)
+	if copied {
+		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen: %s", p.Secret, kept)
+	} else if !hasClients {
+		p.note("no workload in %s reads secret/%s or secret/%s, so the clients cannot be seen, and you must move them yourself: %s", p.Namespace, p.cluster.ownerSecret, p.Secret, kept)
+	}
+	objects, err := p.scheduleObjects(restarted, hasClients)
+	if err != nil {
+		return err
+	}
 	for _, want := range objects {
 		purpose := ""
 		if want.GetKind() == "CronJob" {
-			purpose = fmt.Sprintf(", which rotates every %s with the image %s", p.Every, p.state.installation.pod.Containers[0].Image)
+			schedule, timeZone := p.timing()
+			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.installation.pod.Containers[0].Image)
 		}
 		switch have := p.state.find(want.GetKind(), want.GetName()); {
 		case have == nil:
 			p.add(Step{action: create, object: want}, "Create %s%s", describe(want), purpose)
-		case have.GetLabels()[clusterLabel] != p.Cluster:
+		case have.GetLabels()[annotation.RotatesLabel] != p.Cluster:
 			p.obstacle("%s exists, and was not created by this command: delete it first", describe(have))
 		case !includes(have.Object, want.Object):
 			p.willChange(have)
@@ -352,51 +331,7 @@ func (p *Plan) planRotation(workloads []client) error {
 	for _, secret := range p.state.installation.pod.ImagePullSecrets {
 		p.Notes = append(p.Notes, fmt.Sprintf("the CronJob needs the image pull Secret %s in %s", secret.Name, p.Namespace))
 	}
+	err = p.planDeclaration(copied || !hasClients)
+	p.planTrial()
 	return err
-}
-
-func (p *Plan) describeKeys(c client) string {
-	var used []string
-	for _, r := range c.references {
-		if r.secret != p.cluster.ownerSecret {
-			continue
-		}
-		if len(r.keys) == 0 {
-			used = append(used, "all keys")
-		}
-		for _, key := range r.keys {
-			if replacement := p.keys[key]; replacement != key {
-				key += " as " + replacement
-			}
-			used = append(used, key)
-		}
-	}
-	slices.Sort(used)
-	return " (" + strings.Join(slices.Compact(used), ", ") + ")"
-}
-
-// planDisabling uses SQL unless the owner is a managed role, because declaring it would reset its other attributes.
-func (p *Plan) planDisabling() {
-	owner := p.cluster.owner
-	if !holdsLogin(p.state.target) {
-		p.obstacle("secret/%s holds no login: adopt the Cluster first", p.Secret)
-	}
-	for _, c := range p.clients {
-		if c.reads(p.cluster.ownerSecret) {
-			p.obstacle("%s references secret/%s", describe(c.object), p.cluster.ownerSecret)
-		}
-	}
-	declared, index := p.cluster.managedRole(owner)
-	if !p.OldLoginEnabled() && !declared.Login {
-		return
-	}
-	if sessions := p.state.roles[owner].Sessions; sessions > 0 {
-		p.obstacle("%s has open sessions (%d): find their clients in pg_stat_activity", owner, sessions)
-	}
-	if declared.Login {
-		p.patch(p.state.cluster, replace(fmt.Sprintf("/spec/managed/roles/%d/login", index), true, false), "Set login: false for %s in cluster/%s", owner, p.Cluster)
-	} else if index < 0 {
-		p.add(Step{action: execute, sql: "ALTER ROLE " + identifier(owner) + " NOLOGIN;"}, "Disable the login %s, with ALTER ROLE NOLOGIN", owner)
-	}
-	p.add(Step{action: awaitNoLogin}, "Confirm that %s cannot log in", owner)
 }

@@ -19,7 +19,7 @@ func pick[T any](random *rand.Rand, options ...T) T { return options[random.IntN
 
 // generatePodSpec reads a whole login from the Secret, in any of the ways that can be moved.
 func generatePodSpec(random *rand.Rand, secret string) string {
-	keys := pick(random, []string{"username", "password"}, []string{"password", "user", "host"}, []string{"uri"}, []string{"fqdn-uri", "port", "dbname"})
+	keys := pick(random, []string{"username", "password"}, []string{"password", "user", "host"}, []string{"uri"}, []string{"jdbc-uri", "pgpass"}, []string{"fqdn-uri", "port", "dbname"})
 	env, volumes := []string{"{name: OTHER, valueFrom: {secretKeyRef: {name: other, key: pgpass}}}"}, []string{"{name: other, secret: {secretName: other}}"}
 	var mounts []string
 	for _, key := range keys {
@@ -111,7 +111,7 @@ func TestGeneratedAdoptions(t *testing.T) {
 			}
 		}
 		assert.ElementsMatch(t, restartable, named, "seed %d", seed)
-		assert.Contains(t, string(w.json(w.find("CronJob", "orders-rotation").Object)), "--restart=", "seed %d", seed)
+		assert.Equal(t, len(clients) > 0, strings.Contains(string(w.json(w.find("CronJob", "orders-rotation").Object)), "--restart="), "seed %d", seed)
 		assert.Equal(t, strings.Contains(managed, "auditor"), strings.Contains(string(w.json(w.cluster.Object)), "auditor"), "seed %d", seed)
 		assert.Equal(t, strings.Contains(users, "reports"), strings.Contains(string(w.json(w.find("AccountSet", "orders").Object)), "reports"), "seed %d", seed)
 		if enrolled == "whole" {
@@ -137,6 +137,22 @@ func TestObstacles(t *testing.T) {
 	client := func(kind, fields string) func(*world) {
 		return func(w *world) { w.merge(w.addClient(kind, "web", loginSpec), fields) }
 	}
+	withDSN := func(podSpec string) func(*world) {
+		return func(w *world) {
+			w.source.Data["dsn"] = []byte("app/" + ownerPassword + "@orders-rw/app")
+			w.addClient("Deployment", "web", podSpec)
+		}
+	}
+	pooler := func(cluster string) func(*world) {
+		return func(w *world) {
+			w.poolers = []*object{w.parse("{kind: Pooler, metadata: {name: pool}, spec: {cluster: {name: " + cluster + "}, pgbouncer: {pg_hba: [host all app 10.0.0.0/8 md5]}}}")}
+		}
+	}
+	declaring := func(value string) func(*world) {
+		return func(w *world) {
+			w.add("{kind: AccountSet, metadata: {name: orders, annotations: {mintlog.github.io/rotations: '" + value + "'}}, spec: {kind: Postgres}}")
+		}
+	}
 	movedSpec := strings.ReplaceAll(loginSpec, "orders-app", "orders-db")
 	const items = "{key: username, path: login/name}, {key: password, path: login/secret}"
 	mounting := func(items string, subPaths ...string) func(*world) {
@@ -150,10 +166,10 @@ func TestObstacles(t *testing.T) {
 		arrange func(*world)
 		want    string // empty if there is no obstacle
 	}{
-		"jdbc-uri":          {deployment(withKey("jdbc-uri"), "{}"), `cannot move deployment/web: a rotation cannot write the key "jdbc-uri"`},
+		"jdbc-uri":          {deployment(onlyKey("orders-app", "jdbc-uri"), "{}"), ""},
 		"a fixed username":  {deployment(withKey("host"), "{}"), "must read both username and password"},
-		"envFrom":           {deployment("{containers: [{name: c, envFrom: [{secretRef: {name: orders-app}}]}]}", "{}"), "will not have fqdn-uri, jdbc-uri, pgpass, user"},
-		"a whole volume":    {deployment("{volumes: [{name: v, secret: {secretName: orders-app}}]}", "{}"), "it reads every key"},
+		"envFrom":           {deployment("{containers: [{name: c, envFrom: [{secretRef: {name: orders-app}}]}]}", "{}"), ""},
+		"a whole volume":    {deployment("{volumes: [{name: v, secret: {secretName: orders-app}}]}", "{}"), ""},
 		"paused":            {client("Deployment", "{spec: {paused: true}}"), "it is paused"},
 		"OnDelete":          {client("DaemonSet", "{spec: {updateStrategy: {type: OnDelete}}}"), "RollingUpdate"},
 		"a partition":       {client("StatefulSet", "{spec: {updateStrategy: {rollingUpdate: {partition: 1}}}}"), "RollingUpdate"},
@@ -179,18 +195,24 @@ func TestObstacles(t *testing.T) {
 			w.source.Data = map[string][]byte{"username": []byte("app"), "password": []byte(ownerPassword)}
 			w.addClient("Deployment", "web", "{containers: [{name: c, envFrom: [{secretRef: {name: orders-app}}]}]}")
 		}, ""},
-		"a password in the URI's query": {func(w *world) {
-			w.source.Data["uri"] = []byte("postgresql://app@orders-rw/app?password=" + ownerPassword)
-			w.addClient("Deployment", "web", withKey("uri"))
-		}, `the key "uri"`},
+		"an unknown format that nobody reads": {withDSN(loginSpec), ""},
+		"an unknown format":                   {withDSN(onlyKey("orders-app", "dsn")), `it reads the key "dsn"`},
+		"an unknown format in envFrom":        {withDSN("{containers: [{name: c, envFrom: [{secretRef: {name: orders-app}}]}]}"), `it reads the key "dsn"`},
+		"a Pooler's pg_hba":                   {pooler("orders"), "pooler/pool names app, and would not apply to the new logins: write app,blue,green"},
+		"another Cluster's Pooler":            {pooler("billing"), ""},
+		"an invalid declaration":              {declaring("30d"), "must be a JSON list"},
+		"logins of another Secret":            {declaring(`[{"credentials": ["orders.red", "orders.green"], "secret": "other", "every": "1d"}]`), "to secret/other"},
+		"a controller's Secret": {func(w *world) {
+			w.target = &corev1.Secret{}
+			w.target.OwnerReferences = controlledBy(&object{}, w.cluster).GetOwnerReferences()
+		}, "a controller writes"},
 		"an ephemeral container": {func(w *world) {
 			w.addClient("Pod", "web", strings.Replace(loginSpec, "containers", "ephemeralContainers", 1))
 		}, "cannot move pod/web"},
-		"only the password's file":        {mounting("", "password"), "must read both username and password"},
-		"only the password's item":        {mounting(items, "login/secret"), "must read both username and password"},
-		"both files":                      {mounting("", "username", "password"), ""},
-		"the directory of both items":     {mounting(items, "login"), ""},
-		"a moved client of a missing key": {deployment(onlyKey("orders-db", "jdbc-uri"), "{}"), `secret/orders-db will not have the key "jdbc-uri"`},
+		"only the password's file":    {mounting("", "password"), "must read both username and password"},
+		"only the password's item":    {mounting(items, "login/secret"), "must read both username and password"},
+		"both files":                  {mounting("", "username", "password"), ""},
+		"the directory of both items": {mounting(items, "login"), ""},
 		"a moved client of an added key": {func(w *world) {
 			w.adopt()
 			w.target.Data["sslmode"] = []byte("require")
@@ -270,14 +292,14 @@ func TestLaterRuns(t *testing.T) {
 	w.merge(w.find("Pod", "web-1"), "{status: {phase: Succeeded}}")
 
 	w.request.Every = "12h"
-	assert.Equal(t, []string{"Update cronjob/orders-rotation"}, steps())
+	assert.Equal(t, []string{"Update cronjob/orders-rotation", "Declare the period on accountset/orders"}, steps())
 	w.adopt()
 	assert.Equal(t, "17 * * * *", text(w.find("CronJob", "orders-rotation"), "spec", "schedule"))
 
 	w.addClient("StatefulSet", "new", loginSpec)
 	assert.Equal(t, []string{
-		"Check the password in secret/orders-db", "Point statefulset/new at secret/orders-db (password", "Wait for the rollout of statefulset/new",
-		"Update role/orders-rotation", "Update cronjob/orders-rotation",
+		"Check the password in secret/orders-db", "Point statefulset/new at secret/orders-db", "Wait for the rollout of statefulset/new",
+		"Update role/orders-rotation", "Update cronjob/orders-rotation", "Run cronjob/orders-rotation once",
 	}, steps())
 }
 
@@ -288,11 +310,42 @@ func TestDisableOldLogin(t *testing.T) {
 		w.request.DisableOldLogin = true
 		return w
 	}
-	t.Run("only on request", func(t *testing.T) {
-		for _, step := range newWorld(t).plan().Steps {
-			assert.NotContains(t, step.sql, "NOLOGIN")
+	t.Run("the rule precedes those for clients", func(t *testing.T) {
+		const reject, cron, members = `host all "app" all reject`, "host all app 127.0.0.1/32 trust", "host all +app all md5"
+		for _, c := range [][2][]string{
+			{nil, {reject}}, {{cron}, {cron, reject}}, {{cron, members}, {cron, reject, members}}, {{members, reject}, {reject, members, reject}},
+		} {
+			w := adopted()
+			w.merge(w.cluster, "{spec: {postgresql: {pg_hba: "+string(w.json(c[0]))+"}}}")
+			require.True(t, w.plan().OldLoginEnabled())
+			w.take(w.plan(), w.plan().Steps[0])
+			assert.Equal(t, []action{awaitNoLogin}, w.actions(), "PostgreSQL has not loaded it")
+			w.adopt()
+			assert.Equal(t, c[1], w.plan().cluster.Spec.PostgreSQL.HBA)
+			assert.Empty(t, w.actions())
+			assert.Contains(t, w.plan().SourceEdits(), "    - "+reject)
+			w.request.DisableOldLogin = false
+			assert.Empty(t, w.plan().Obstacles)
 		}
-		assert.Equal(t, `ALTER ROLE "app" NOLOGIN;`, adopted().plan().Steps[0].sql)
+	})
+	t.Run("disabled by 0.5.0", func(t *testing.T) {
+		w := adopted()
+		w.roles["app"] = databaseRole{}
+		assert.Empty(t, w.actions())
+		assert.Empty(t, w.plan().SourceEdits())
+	})
+	t.Run("a manifest that was not edited", func(t *testing.T) {
+		w := newWorld(t)
+		web := w.addClient("Deployment", "web", loginSpec)
+		apply := func() {
+			web.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: string(w.json(web.Object))})
+		}
+		apply()
+		w.adopt()
+		w.request.DisableOldLogin = true
+		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "the next kubectl apply would return deployment/web")
+		apply()
+		assert.Empty(t, w.plan().Obstacles)
 	})
 	t.Run("before an adoption", func(t *testing.T) {
 		w := newWorld(t)
@@ -324,14 +377,6 @@ func TestDisableOldLogin(t *testing.T) {
 		w.addClient("CronJob", "nightly", onlyKey("app-password", "password"))
 		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "cronjob/nightly references secret/app-password")
 	})
-	t.Run("a managed owner", func(t *testing.T) {
-		w := adopted()
-		w.merge(w.cluster, "{spec: {managed: {roles: [{name: other, login: true}, {name: app, login: true, createdb: true}]}}}")
-		w.adopt()
-		assert.Contains(t, string(w.json(w.cluster.Object)), `[{"login":true,"name":"other"},{"createdb":true,"login":false,"name":"app"}]`)
-		w.roles["app"] = databaseRole{}
-		assert.Empty(t, w.plan().Steps)
-	})
 }
 
 // The documented way back revokes both logins and leaves the Secret.
@@ -343,31 +388,6 @@ func TestPrepareChecksStoredPassword(t *testing.T) {
 	require.Len(t, p.Steps, 1)
 	assert.Contains(t, p.Steps[0].Summary, "Check the password")
 	assert.NoError(t, p.checkFinished())
-}
-
-func TestScheduledURI(t *testing.T) {
-	for _, uri := range []string{
-		"postgresql://app:a@b/leaked@orders-rw/app", "postgresql://app:a@b#leaked@orders-rw/app",
-		"postgresql://app@orders-rw/app?Password=leaked", "postgresql://app@orders-rw/app?ssl=true;password=leaked",
-		"postgresql://app@orders-rw/app?sslpassword=leaked", "postgresql://app@orders-rw/app?%70assword=leaked",
-	} {
-		t.Run(uri, func(t *testing.T) {
-			w := newWorld(t)
-			w.source.Data["uri"] = []byte(uri)
-			manifests, err := w.plan().Manifests()
-			require.NoError(t, err)
-			assert.NotContains(t, manifests, "leaked")
-		})
-	}
-	t.Run("of an earlier switch", func(t *testing.T) {
-		w := newWorld(t)
-		w.request.Prepare = true
-		w.adopt()
-		w.target.Data["uri"] = []byte("postgresql://blue:minted@pooler/app?sslmode=verify-full")
-		w.request.Prepare = false
-		w.adopt()
-		assert.Contains(t, string(w.json(w.find("CronJob", "orders-rotation").Object)), `"--uri=postgresql://pooler/app?sslmode=verify-full"`)
-	})
 }
 
 func TestInterruptedGrant(t *testing.T) {

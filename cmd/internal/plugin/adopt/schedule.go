@@ -1,42 +1,99 @@
 package adopt
 
 import (
+	"cmp"
 	_ "embed"
 	"encoding/json"
+	"reflect"
+	"slices"
 	"strings"
 	"text/template"
 	"time"
 
 	"github.com/prometheus/common/model"
 	"k8s.io/apimachinery/pkg/util/yaml"
-)
 
-// clusterLabel marks the objects of a schedule, so that adopt never overwrites others of the same name.
-const clusterLabel = "mintlog.github.io/rotates"
+	"github.com/mintlog/mintlog/internal/annotation"
+)
 
 //go:embed schedule.yaml
 var scheduleTemplate string
 
-const targetFlag = "--to-secret="
+const targetFlag, periodFlag = "--to-secret=", "--if-older="
 
-// scheduledTarget returns the --to-secret argument of the existing CronJob, or "".
-func (p *Plan) scheduledTarget() string {
-	cronJob := p.state.find("CronJob", p.scheduleName())
+func (p *Plan) cronJob() *object { return p.state.find("CronJob", p.scheduleName()) }
+
+// scheduled returns the value of a flag in the existing CronJob, or "".
+func (p *Plan) scheduled(flag string) string {
+	cronJob := p.cronJob()
 	for _, c := range p.clients {
 		if c.object != cronJob || len(c.containers) == 0 {
 			continue
 		}
 		for _, argument := range c.containers[0].Args {
-			if strings.HasPrefix(argument, targetFlag) {
-				return argument
+			if value, found := strings.CutPrefix(argument, flag); found {
+				return value
 			}
 		}
 	}
 	return ""
 }
 
+func defaultSchedule(every string) string {
+	if period, _ := model.ParseDuration(every); time.Duration(period) < 7*24*time.Hour {
+		return "17 * * * *" // a daily run would be late by a large part of the period
+	}
+	return "17 3 * * *"
+}
+
+// timing prefers the flags, and then what the user has set in the CronJob.
+func (p *Plan) timing() (schedule, timeZone string) {
+	schedule, timeZone = defaultSchedule(p.Every), "Etc/UTC"
+	if cronJob := p.cronJob(); cronJob != nil {
+		timeZone = text(cronJob, "spec", "timeZone")
+		if current := text(cronJob, "spec", "schedule"); current != defaultSchedule(p.scheduled(periodFlag)) {
+			schedule = current
+		}
+	}
+	return cmp.Or(p.Schedule, schedule), cmp.Or(p.TimeZone, timeZone)
+}
+
+// declared returns the rotations on the AccountSet, and the index of the one with either login, or -1.
+func (p *Plan) declared() (rotations []annotation.Rotation, index int, err error) {
+	if set := p.state.find("AccountSet", p.Cluster); set != nil {
+		rotations, err = annotation.ParseRotations(set.GetAnnotations()[annotation.Rotations])
+	}
+	return rotations, slices.IndexFunc(rotations, func(r annotation.Rotation) bool {
+		return slices.Contains(r.Credentials, p.credentials()[0]) || slices.Contains(r.Credentials, p.credentials()[1])
+	}), err
+}
+
+// planDeclaration tells the mint server the period. Deployment tools leave an annotation alone that their source lacks.
+func (p *Plan) planDeclaration(keepsPrevious bool) error {
+	every, err := model.ParseDuration(p.Every)
+	if err != nil {
+		return err
+	}
+	credentials := p.credentials()
+	want := annotation.Rotation{Credentials: credentials[:], Secret: p.Secret, Every: every, KeepsPrevious: keepsPrevious}
+	rotations, i, err := p.declared()
+	switch {
+	case err != nil:
+		p.obstacle("accountset/%s: %v", p.Cluster, err)
+	case i < 0:
+		rotations = append(rotations, want)
+	case reflect.DeepEqual(rotations[i], want):
+		return nil
+	default:
+		rotations[i] = want
+	}
+	value, err := json.Marshal(rotations)
+	p.add(annotate(p.newAccountSet(nil), annotation.Rotations, string(value)), "Declare the period on accountset/%s, so that a late rotation is reported", p.Cluster)
+	return err
+}
+
 // scheduleObjects returns the CronJob that restarts these workloads, preceded by its ServiceAccount, Role and RoleBinding.
-func (p *Plan) scheduleObjects(workloads []*object) ([]*object, error) {
+func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object, error) {
 	credentials := p.credentials()
 	arguments := []string{"switch", credentials[0], credentials[1], targetFlag + p.Secret}
 	byResource := map[string][]string{}
@@ -45,26 +102,16 @@ func (p *Plan) scheduleObjects(workloads []*object) ([]*object, error) {
 		resource := resources[w.GetKind()].Resource
 		byResource[resource] = append(byResource[resource], w.GetName())
 	}
-	if len(workloads) == 0 {
+	if len(workloads) == 0 && hasClients {
 		arguments = append(arguments, "--restart=auto") // without --restart, nothing is revoked
 	}
-	arguments = append(arguments, "--strict-pods", "--if-older="+p.Every)
-	if p.uri != nil {
-		arguments = append(arguments, "--uri="+p.uri.String())
-	}
+	arguments = append(arguments, "--strict-pods", periodFlag+p.Every)
 	var caSecret string
 	if p.cluster.Spec.Certificates.ServerTLSSecret == "" { // a custom certificate may not name the Service
 		caSecret = p.cluster.Status.Certificates.ServerCASecret
 		arguments = append(arguments, "--address="+p.cluster.Status.WriteService, "--database="+p.cluster.database, "--tls-ca=/ca/ca.crt")
 	}
-	every, err := model.ParseDuration(p.Every)
-	if err != nil {
-		return nil, err
-	}
-	schedule := "17 3 * * *"
-	if time.Duration(every) < 7*24*time.Hour { // a daily run would be late by a large part of the period
-		schedule = "17 * * * *"
-	}
+	schedule, timeZone := p.timing()
 	parsed, err := template.New("").Funcs(template.FuncMap{"json": func(value any) (string, error) {
 		encoded, err := json.Marshal(value)
 		return string(encoded), err
@@ -75,7 +122,7 @@ func (p *Plan) scheduleObjects(workloads []*object) ([]*object, error) {
 	var rendered strings.Builder
 	pod := p.state.installation.pod
 	err = parsed.Execute(&rendered, map[string]any{
-		"Name": p.scheduleName(), "Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule,
+		"Name": p.scheduleName(), "Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,
 		"Image": pod.Containers[0].Image, "PullSecrets": pod.ImagePullSecrets, "Arguments": arguments, "CASecret": caSecret,
 	})
 	if err != nil {
@@ -89,7 +136,7 @@ func (p *Plan) scheduleObjects(workloads []*object) ([]*object, error) {
 		}
 		o.SetNamespace(p.Namespace)
 		o.SetName(p.scheduleName())
-		o.SetLabels(map[string]string{clusterLabel: p.Cluster})
+		o.SetLabels(map[string]string{annotation.RotatesLabel: p.Cluster})
 		objects = append(objects, o)
 	}
 	return objects, nil

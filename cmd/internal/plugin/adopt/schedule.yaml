@@ -21,7 +21,9 @@ apiVersion: batch/v1
 kind: CronJob
 spec:
   schedule: {{json .Schedule}}
-  timeZone: Etc/UTC
+{{- with .TimeZone}}
+  timeZone: {{json .}}
+{{- end}}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -36,7 +38,7 @@ spec:
         spec:
           serviceAccountName: {{json .Name}}
           restartPolicy: Never
-          securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+          securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
 {{- with .PullSecrets}}
           imagePullSecrets: {{json .}}
 {{- end}}

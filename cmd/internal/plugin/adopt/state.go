@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/mintlog/mintlog/mint/enrolment"
+	"github.com/mintlog/mintlog/store/event"
 )
 
 // A Request is what the user asked for.
@@ -20,6 +21,7 @@ type Request struct {
 	Secret             string    // the Secret that clients move to
 	Logins             [2]string // PostgreSQL roles
 	Every              string    // the value of switch --if-older
+	Schedule, TimeZone string    // of the CronJob; empty to keep or choose them
 	Prepare            bool      // stop once Secret holds a login
 	DisableOldLogin    bool
 }
@@ -27,6 +29,8 @@ type Request struct {
 func (r Request) credentials() [2]string {
 	return [2]string{r.Cluster + "." + r.Logins[0], r.Cluster + "." + r.Logins[1]}
 }
+
+func (r Request) accountSecret(i int) string { return r.credentials()[i] + event.AccountSecretSuffix }
 
 func (r Request) scheduleName() string { return r.Cluster + "-rotation" }
 
@@ -40,6 +44,8 @@ type State struct {
 	target       *corev1.Secret // nil if it does not exist
 	roles        map[string]databaseRole
 	installation installation
+	poolers      []*object
+	poolersError error
 }
 
 type installation struct {

@@ -3,6 +3,7 @@ package adopt
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,19 +36,22 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, request: Request{Namespace: "shop", Cluster: "orders", Secret: "orders-db", Logins: [2]string{"blue", "green"}, Every: "30d"}}
 	w.State = &State{
 		source: &corev1.Secret{Data: map[string][]byte{}},
-		roles:  map[string]databaseRole{"app": {Login: true}},
+		roles:  map[string]databaseRole{"app": {Login: true, ConnectionLimit: -1}},
 		installation: installation{
 			identities: enrolment.Usual, servesPostgres: true,
 			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.5.0"}}},
 		},
 	}
 	for key, value := range map[string]string{
-		"username": "app", "user": "app", "password": ownerPassword, "host": "orders-rw", "port": "5432", "dbname": "app", "pgpass": ownerPassword,
-		"uri": "postgresql://app:" + ownerPassword + "@orders-rw.shop:5432/app", "fqdn-uri": ownerPassword, "jdbc-uri": ownerPassword,
+		"username": "app", "user": "app", "password": ownerPassword, "host": "orders-rw", "port": "5432", "dbname": "app",
+		"pgpass":   "orders-rw:5432:app:app:" + ownerPassword + "\n",
+		"uri":      "postgresql://app:" + ownerPassword + "@orders-rw.shop:5432/app",
+		"fqdn-uri": "postgresql://app:" + ownerPassword + "@orders-rw.shop.svc:5432/app",
+		"jdbc-uri": "jdbc:postgresql://orders-rw.shop:5432/app?password=" + ownerPassword + "&user=app",
 	} {
 		w.source.Data[key] = []byte(value)
 	}
-	w.cluster = w.parse(`{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: orders}, spec: {bootstrap: {initdb: {owner: app, database: app}}},
+	w.cluster = w.parse(`{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: orders}, spec: {postgresql: {}, bootstrap: {initdb: {owner: app, database: app}}},
 		status: {writeService: orders-rw, certificates: {serverCASecret: orders-ca}}}`)
 	return w
 }
@@ -118,11 +122,6 @@ func (w *world) take(p *Plan, step Step) {
 			w.put(o)
 		}
 	case create, merge:
-		if step.object.GetKind() == "Secret" {
-			require.Nil(w.t, w.target)
-			require.NoError(w.t, convert(step.object.Object, &w.target))
-			return
-		}
 		require.Equal(w.t, step.action == create, w.find(step.object.GetKind(), step.object.GetName()) == nil)
 		w.put(step.object.Object)
 	case patch:
@@ -134,19 +133,29 @@ func (w *world) take(p *Plan, step Step) {
 		c, err := readCluster(w.cluster)
 		require.NoError(w.t, err)
 		for _, role := range c.Spec.Managed.Roles {
-			w.roles[role.Name] = databaseRole{Login: role.Login, Settings: w.roles[role.Name].Settings}
+			w.roles[role.Name] = databaseRole{Login: role.Login, MemberOf: role.InRoles, Settings: w.roles[role.Name].Settings}
 		}
 	case execute:
 		for _, match := range setRole.FindAllStringSubmatch(step.sql, -1) {
 			require.Contains(w.t, w.roles, match[1])
-			w.roles[match[1]] = databaseRole{Login: true, Settings: []setting{{Name: "role", Value: "app"}}}
+			w.roles[match[1]] = databaseRole{Login: true, MemberOf: []string{"app"}, Settings: []setting{{Name: "role", Value: "app"}}}
 		}
 	case fillSecret:
+		if holdsLogin(w.target) {
+			return
+		}
+		w.target = &corev1.Secret{Data: map[string][]byte{}}
 		w.target.Annotations = map[string]string{"mintlog.github.io/switch": `{"active":{"credential":"orders.blue"}}`}
 		w.target.Data["username"], w.target.Data["password"] = []byte("blue"), []byte("minted")
-		if p.uri != nil {
-			w.target.Data["uri"] = []byte(strings.Replace(p.uri.String(), "://", "://blue:minted@", 1))
-		}
+	case copyKeys:
+		missing, _ := missingKeys(w.source.Data, w.target.Data)
+		maps.Copy(w.target.Data, missing)
+	case setAnnotation:
+		w.merge(w.find(step.object.GetKind(), step.object.GetName()), string(w.json(step.object.Object)))
+	case runTrial:
+		w.take(p, annotate(p.cronJob(), verifiedAnnotation, templateDigest(p.cronJob())))
+	case awaitNoLogin:
+		w.roles["app"] = databaseRole{Login: true, Rejected: true}
 	}
 }
 
