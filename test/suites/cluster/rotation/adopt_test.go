@@ -121,7 +121,7 @@ spec: {instances: 1, storage: {size: 1Gi}, managed: {roles: [{name: auditor}]}}`
 
 	for _, name := range []string{"orders", "billing"} {
 		t.Log(n.Run(t, "exec 2>&1\n"+strings.ReplaceAll(disable, "orders", name)))
-		assert.Equal(t, "f", n.Run(t, sql(name, "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'app'")))
+		assert.Equal(t, "{app}", n.Run(t, sql(name, "SELECT user_name FROM pg_hba_file_rules WHERE auth_method = 'reject'")))
 		assert.Contains(t, runCopy(t, n, name+"-rotation", name+"-not-due", "30d"), "Nothing to do")
 		assert.Contains(t, runCopy(t, n, name+"-rotation", name+"-due", "1s"), "Revoked "+name+".blue")
 	}

@@ -24,10 +24,13 @@ const (
 
 func TestExistingDatabase(t *testing.T) {
 	n := node.Start(t)
-	page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", "rotate-an-existing-database.md"))
-	require.NoError(t, err)
-	_, manual, _ := strings.Cut(string(page), "\n## Manual steps\n")
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(manual, -1)
+	var steps string
+	for _, name := range []string{"adopt-manually.md", "rotate-an-existing-database.md"} {
+		page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", name))
+		require.NoError(t, err)
+		steps += regexp.MustCompile(`(?s)(# Adopt a database manually|## If a password has leaked).*`).FindString(string(page))
+	}
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(steps, -1)
 	require.Len(t, blocks, 7)
 	login := strings.Replace(psql, "-d orders", "-d app", 1)
 	client := strings.NewReplacer("- name: writer", "- name: orders", "value: orders}", "value: app}").Replace(deployment)
@@ -52,7 +55,7 @@ func TestExistingDatabase(t *testing.T) {
 		t.Log(n.Run(t, "exec 2>&1\n"+step[1]))
 	}
 	n.Run(t, `kubectl -n shop patch cronjob orders-rotation -p '{"spec": {"suspend": true}}'`) // only the test starts Jobs
-	n.Eventually(t, "("+login+"'SELECT 1' 2>&1 || true) | grep 'not permitted to log in'")
+	n.Eventually(t, "("+login+"'SELECT 1' 2>&1 || true) | grep 'pg_hba.conf rejects connection'")
 	require.Contains(t, runJob(t, n, "not-due"), "Nothing to do")
 	noFailures("the guide")
 
@@ -67,7 +70,7 @@ func TestExistingDatabase(t *testing.T) {
 
 	n.Apply(t, strings.NewReplacer("{name: orders, namespace", "{name: reports, namespace", "app: orders", "app: reports").Replace(client))
 	n.Run(t, "kubectl -n shop rollout status deploy/reports --timeout 3m")
-	_, err = n.Try(switchOnce + "--restart deploy/orders")
+	_, err := n.Try(switchOnce + "--restart deploy/orders")
 	require.ErrorContains(t, err, "of deployment/reports")
 	n.Run(t, "kubectl -n shop delete deploy/reports --cascade=foreground")
 	noFailures("the unlisted client")

@@ -1,10 +1,11 @@
 //go:build cluster
 
-// Command writer opens a new PostgreSQL connection every 50 ms and inserts a row. It reads the PG* environment variables,
+// Command writer opens a new PostgreSQL connection every $INTERVAL (50 ms) and inserts a row. It reads DATABASE_URL and PG*,
 // never retries, and appends the outcome of each attempt to /results/attempts.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log"
@@ -19,7 +20,6 @@ import (
 )
 
 const (
-	interval = 50 * time.Millisecond
 	// drainTime is how long it keeps logging in after SIGTERM, which exposes a revoke that ignores terminating pods.
 	drainTime = 3 * time.Second
 	// maxConnections keeps a stalled machine from exhausting PostgreSQL's connection slots.
@@ -27,6 +27,10 @@ const (
 )
 
 func main() {
+	interval, err := time.ParseDuration(cmp.Or(os.Getenv("INTERVAL"), "50ms"))
+	if err != nil {
+		log.Fatal(err)
+	}
 	file, err := os.OpenFile("/results/attempts", os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
 		log.Fatal(err)
@@ -64,7 +68,7 @@ func main() {
 func execute(sql string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	connection, err := pgconn.Connect(ctx, "")
+	connection, err := pgconn.Connect(ctx, os.Getenv("DATABASE_URL"))
 	if err != nil {
 		return err
 	}
