@@ -138,6 +138,7 @@ func (d *Doctor) checks() []check {
 		{name: "clocks", look: d.checkClocks},
 		{name: "log-format", look: d.checkLogFormat},
 		{name: "webhook-clients", look: d.checkWebhookClients},
+		{name: "rotations", look: d.checkRotations},
 	}
 	if len(d.Metrics) > 0 {
 		checks = append(checks, check{name: "versions", look: d.checkVersions})

@@ -61,6 +61,9 @@ func credentials() *dashboard.DashboardBuilder {
 		WithPanel(number("Pending attribution", "Operations in all namespaces whose audit event has not arrived yet.", "short", 4,
 			limits(base("text"), from(10, "orange")), now(`max(mintlog_attributions{attribution="Pending"})`, "Pending"))).
 		WithPanel(lastChanges()).
+		WithPanel(curve("Overdue rotations", "Logins whose declared rotation is more than two days late, and by how much.", "s", 24,
+			query(`max by (namespace, credential) (mintlog_credential_rotation_overdue_seconds{namespace=~"$namespace",credential=~"$credential"}) > 0`, "{{namespace}}/{{credential}}")).
+			NoValue("None reported")).
 		WithRow(row("Who changed which password")).
 		WithPanel(who()).
 		WithRow(row("Operations in all namespaces")).

@@ -39,6 +39,14 @@ groups:
           summary: The password of {{ $labels.credential }} in {{ $labels.namespace }} is old
           description: It was last changed {{ $value | humanizeDuration }} ago.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpasswordold
+      - alert: MintlogRotationOverdue
+        expr: max by (cluster, namespace, credential) (mintlog_credential_rotation_overdue_seconds) > 0
+        for: 1h
+        labels: {severity: warning, service: mintlog}
+        annotations:
+          summary: The rotation of {{ $labels.credential }} in {{ $labels.namespace }} is overdue
+          description: Its password was due {{ $value | humanizeDuration }} ago, and has not been replaced or revoked.
+          runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogrotationoverdue
       - alert: MintlogRevokedPasswordWorks
         expr: max by (cluster) (mintlog_accounts_open_problems{reason="RevokedPasswordWorks"}) > 0
         labels: {severity: critical, service: mintlog}
