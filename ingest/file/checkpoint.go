@@ -21,6 +21,9 @@ type state struct {
 	Time  time.Time       `json:"time,omitzero"`   // when the last line before Place was written
 	Read  map[string]bool `json:"read,omitempty"`  // rotated files that were read to their end, by name
 
+	// StreamCreated identifies the stream that has the events before Place. Releases before 0.6.0 drop it.
+	StreamCreated time.Time `json:"streamCreated,omitzero"`
+
 	// Current is set by releases that delete the state of a replaced log. Without it, the log may have ended long ago.
 	Current bool `json:"current,omitempty"`
 

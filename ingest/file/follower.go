@@ -59,6 +59,8 @@ type follower struct {
 
 	warnedOfDecision bool
 
+	streamCreated, streamChecked time.Time
+
 	matched bool      // a pattern matched the path, which is not configured itself
 	grown   time.Time // when something was last read, by the Tailer's clock
 }
@@ -157,6 +159,7 @@ func (f *follower) step(ctx context.Context) (bool, error) {
 	progressed, err := f.advance(ctx)
 	if !progressed && err == nil {
 		err = f.settleLoss(ctx)
+		progressed = err == nil && f.rewindForNewStream(ctx)
 	}
 	return progressed, err
 }
@@ -256,7 +259,7 @@ func (f *follower) save() {
 	if f.ahead > 0 || f.loss != nil || len(f.gaps) > 0 || f.extractor.Pending() {
 		return
 	}
-	f.tailer.checkpoints.set(f.path, state{Place: f.place(), Time: f.seen, Read: maps.Clone(f.read), Current: true})
+	f.tailer.checkpoints.set(f.path, state{Place: f.place(), Time: f.seen, Read: maps.Clone(f.read), Current: true, StreamCreated: f.streamCreated})
 	f.unsaved, f.saved = false, time.Now()
 }
 

@@ -141,6 +141,7 @@ func (f *follower) resume() error {
 	f.tailer.reportDamage()
 	s := f.tailer.checkpoints.get(f.path)
 	f.seen, f.last = s.Time, s.Place
+	f.streamCreated = s.StreamCreated
 	if s.Read != nil {
 		f.read = maps.Clone(s.Read)
 	}

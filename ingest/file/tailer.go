@@ -3,7 +3,7 @@
 //
 // What it promises: every event whose line was in a file when the Tailer looked is published at least once, whatever
 // is killed in between. Events come twice only where the process ended between the beginning of a publication and the
-// checkpoint behind it, or where a checkpoint was lost. Where a part of a log is gone before it could be read, or where bytes that could
+// checkpoint behind it, or where a checkpoint or the stream was lost. Where a part of a log is gone before it could be read, or where bytes that could
 // have been an event of ours give none, a gap is recorded.
 //
 // A gap is recorded before the checkpoint moves past it. Its bounds are times that the log itself tells, those of the
@@ -68,6 +68,8 @@ type Options struct {
 	Publisher  ingest.Publisher
 	// Gaps records what is known to be missing of the logs; without it that is counted and logged alone.
 	Gaps ingest.GapRecorder
+	// StreamCreated identifies the Publisher's stream. If its result changes, the logs are read again. It may be nil.
+	StreamCreated func(context.Context) (time.Time, error)
 
 	Log        *slog.Logger // nil: nowhere
 	Registerer prometheus.Registerer

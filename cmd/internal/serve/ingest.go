@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -70,8 +71,9 @@ func (f *ingestFlags) parts(p runtime, s *stream.Stream, state string) ([]part, 
 	}
 	tailer, err := file.New(file.Options{
 		Paths: f.auditLogs, Format: envelope.Format(f.format), Checkpoint: filepath.Join(state, "ingest.json"), Publisher: s, Gaps: s,
-		BaseNames: f.source == "name",
-		Log:       p.Log.With("part", "ingest"), Registerer: p.Registry,
+		StreamCreated: func(ctx context.Context) (time.Time, error) { return s.Created(ctx, stream.ArchiverEvents) },
+		BaseNames:     f.source == "name",
+		Log:           p.Log.With("part", "ingest"), Registerer: p.Registry,
 	})
 	if err != nil {
 		return nil, err
