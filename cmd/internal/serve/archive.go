@@ -3,7 +3,6 @@ package serve
 import (
 	"context"
 	"crypto/ed25519"
-	"errors"
 	"fmt"
 	"os"
 	"runtime/debug"
@@ -106,13 +105,12 @@ func unarchived(s *stream.Stream) []part {
 	return parts
 }
 
-// An unarchivedLoss is the gap that grows in an existing archive while archiving is disabled.
+// An unarchivedLoss is the gap that grows in the archive while archiving is disabled.
 type unarchivedLoss struct {
 	stream *stream.Stream
 
-	mu           sync.Mutex
-	neverEnabled bool
-	recorded     gap.Gap
+	mu       sync.Mutex
+	recorded gap.Gap
 }
 
 // record makes sure that the gap includes an event of that time. The gap reaches a minute to either side, so that most
@@ -120,17 +118,12 @@ type unarchivedLoss struct {
 func (l *unarchivedLoss) record(ctx context.Context, at time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.neverEnabled || !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
+	if !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
 		return nil
 	}
 	g := gap.Gap{Source: gap.Archive + "disabled", Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
 	if l.recorded.Source != "" {
 		g = l.recorded.Join(g)
-	} else if _, _, err := l.stream.LastBatch(ctx); errors.Is(err, stream.ErrNotFound) {
-		l.neverEnabled = true
-		return nil
-	} else if err != nil {
-		return err
 	}
 	if err := l.stream.RecordGap(ctx, g); err != nil {
 		return err

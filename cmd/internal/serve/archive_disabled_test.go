@@ -37,14 +37,10 @@ func TestDisabledArchive(t *testing.T) {
 		require.NoError(t, err)
 		return gaps
 	}
-	assert.Empty(t, gapsAfter(0, 2), "there has never been an archive")
-
-	_, err := s.AppendBatch(t.Context(), []byte("an earlier batch"), 0)
-	require.NoError(t, err)
-	gaps := gapsAfter(2, 5)
+	gaps := gapsAfter(0, 5) // also if there has never been an archive: one may be enabled later
 	require.Len(t, gaps, 1)
 	assert.False(t, gaps[0].OfLog())
-	for _, e := range auditlog.Mints(noon, 2, 5) {
+	for _, e := range auditlog.Mints(noon, 0, 5) {
 		assert.WithinRange(t, e.RequestReceivedTimestamp, gaps[0].From, gaps[0].End())
 	}
 }
