@@ -63,9 +63,18 @@ func (m *Merger) requestOf(e *event.Event) fingerprint {
 	return m.fingerprint(e, name, e.RequestReceivedTimestamp, "")
 }
 
+// isIdleProbe reports whether an event is a probe that returned no Secret. An imitation that patches an existing one reads it.
+func isIdleProbe(e *event.Event) bool {
+	_, isProbe := coverage.ProbeOf(e)
+	if !isProbe || e.ResponseStatus == nil {
+		return isProbe
+	}
+	return e.ResponseStatus.Code/100 != 2 && !QuotesSecret(e)
+}
+
 // Add takes any event of a cluster.
 func (m *Merger) Add(logged event.Event, cluster string) {
-	if _, isProbe := coverage.ProbeOf(&logged); isProbe || logged.ObjectRef == nil {
+	if logged.ObjectRef == nil || isIdleProbe(&logged) {
 		return
 	}
 	r := &Request{logged, cluster}
