@@ -13,6 +13,9 @@ import (
 // ConfigMapName is the ConfigMap that has the AcceptedAnnotation.
 const ConfigMapName = "mintlog-seals"
 
+// GapsKey is the ConfigMap's key for its copy of the stream's gaps.
+const GapsKey = "gaps.json"
+
 // AcceptedAnnotation holds the accepted losses as a JSON array of gaps. It is the only authority on what is accepted: ingest can
 // write the stream's gaps, and anyone with insert access can write those in VictoriaLogs.
 const AcceptedAnnotation = "credentials.cozystack.io/accepted-gaps"

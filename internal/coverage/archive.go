@@ -63,7 +63,8 @@ func (a Archive) Start() Span {
 func (a Archive) Coverage(from, until time.Time) Coverage {
 	c := Coverage{From: from, Until: until}
 	c.Exclude(a.Start())
-	for _, g := range a.Gaps {
+	holes, _ := a.Unprobed()
+	for _, g := range append(holes, a.Gaps...) {
 		if g.Open() {
 			c.Exclude(OfGap(g))
 		}
@@ -75,10 +76,6 @@ func (a Archive) Coverage(from, until time.Time) Coverage {
 		}
 		c.Exclude(span)
 	}
-	overdue, _ := a.Unprobed()
-	for _, hole := range overdue {
-		c.Exclude(hole)
-	}
 	return c
 }
 
@@ -87,9 +84,12 @@ const behindRemedy = "Try again later; if it persists, run mintlog doctor."
 // OfGap returns the times of reception that the requests lost in an open gap can have.
 func OfGap(g gap.Gap) Span {
 	s := Span{Cause: OpenGap, Detail: fmt.Sprintf("an open gap in %q (%s)", g.Source, g.Reason), Remedy: "Run mintlog gaps."}
-	if !g.AcceptedAt.IsZero() {
-		s = Span{Cause: AcceptedGap, Detail: fmt.Sprintf("an accepted gap in %q (%s; accepted: %s)", g.Source, g.Reason, g.AcceptedReason)}
-	}
 	s.From, s.Until = g.Window()
+	if IsHole(g) { // its bounds are times of reception already
+		s = holeSpan(g.From, g.Until)
+	}
+	if !g.AcceptedAt.IsZero() {
+		s.Cause, s.Detail, s.Remedy = AcceptedGap, fmt.Sprintf("an accepted gap in %q (%s; accepted: %s)", g.Source, g.Reason, g.AcceptedReason), ""
+	}
 	return s
 }

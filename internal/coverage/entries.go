@@ -95,3 +95,17 @@ func (entry *Entry) Span(account string, now time.Time, deadline time.Duration) 
 	}
 	return s
 }
+
+// MayBeOverwrittenBy reports whether an event of the entry's account can be a write that replaced the entry's password.
+func (entry *Entry) MayBeOverwrittenBy(e *event.Event, class attribution.Class) bool {
+	if !e.Eligible() {
+		return false
+	}
+	switch class.Kind() {
+	case attribution.KindForeignWrite:
+		return entry.Skewed || match.CouldFollow(e, entry.At)
+	case attribution.KindCommit: // unless it is the entry's own
+		return match.Follows(e, entry.At.Add(ledger.WriteBudget))
+	}
+	return false
+}

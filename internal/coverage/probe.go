@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
 )
 
 // ProbeSecret is the Secret that a probe patches as a dry run. It does not exist, and no account can have its name. The
@@ -20,7 +22,7 @@ const probeFormat = "mintlog-probe-%d-%d-%d-%t-%t"
 // A Probe is a request that mintlog sends in order to find it in the audit log. Probes are sent in rounds, one to each
 // kube-apiserver, and numbered without holes within a series.
 type Probe struct {
-	Series        int64 // when the series began, in Unix seconds
+	Series        int64 // identifies the counter, which is replaced only if it was lost
 	Number        int64 // from 1
 	Opens, Closes bool  // its round
 	// Unanswered is how many probes just before this one got no response. Nobody knows whether those were logged, so this
@@ -49,9 +51,6 @@ func (p Probe) Run(received time.Time) Run {
 	if p.Opens {
 		r.From = received
 	}
-	if began := time.Unix(p.Series, 0).UTC(); r.First == 1 && began.Before(received) {
-		r.From = began
-	}
 	if p.Closes {
 		r.Until = received
 	}
@@ -60,7 +59,7 @@ func (p Probe) Run(received time.Time) Run {
 
 // Probing is the state of the sender, as the mintlog-seals ConfigMap stores it.
 type Probing struct {
-	Series   int64         `json:"series"`
+	Series   int64         `json:"series"` // when the counter was created, in Unix seconds
 	Sent     int64         `json:"sent"`   // the number of the last probe that a kube-apiserver answered
 	SentAt   time.Time     `json:"sentAt"` // or when the series began
 	Interval time.Duration `json:"interval"`
@@ -69,6 +68,74 @@ type Probing struct {
 	// RequiredFrom is the time from which only probes prove coverage. In an upgraded installation it is zero until the
 	// first probe has passed.
 	RequiredFrom time.Time `json:"requiredFrom,omitzero"`
+	// Deadline is the installation's attribution deadline, for callers who cannot read its workloads.
+	Deadline time.Duration `json:"deadline,omitempty"`
+
+	// Addresses is how many kube-apiserver addresses the last round went to. It is 0 if the projector may not list them.
+	Addresses int `json:"addresses,omitempty"`
+	// UnansweredSince has the addresses that did not answer the last round, with the time of their first failure.
+	UnansweredSince map[string]time.Time `json:"unansweredSince,omitempty"`
+
+	// Periods are a copy of those that the archiver signs, for readers without access to VictoriaLogs. Periods that ended
+	// before CopiedFrom may be absent. A projector before 0.6.0 sets neither field.
+	Periods    []Run     `json:"periods,omitempty"`
+	CopiedFrom time.Time `json:"copiedFrom,omitzero"`
+}
+
+// NoteArrivals updates the state from the archiver's record of probes.
+func (p *Probing) NoteArrivals(runs []Run) {
+	hasPassed := false
+	for _, r := range runs {
+		if r.Series != p.Series {
+			continue
+		}
+		hasPassed = hasPassed || !r.isFragment()
+		if r.Last > p.Sent+p.Unanswered { // the ConfigMap was restored, or its last update failed
+			p.Sent, p.Unanswered = r.Last, 0
+		}
+	}
+	p.Periods = Periods(slices.Concat(p.Periods, Periods(runs)))
+	if surplus := len(p.Periods) - maxPeriods; surplus > 0 {
+		p.Periods = p.Periods[surplus:]
+		p.CopiedFrom = p.Periods[0].From
+	}
+	if hasPassed {
+		marks := NewWatermarks(p.Periods, time.Time{})
+		marks.RequiredFrom = cmp.Or(p.RequiredFrom, marks.RequiredFrom)
+		p.RequiredFrom = marks.start()
+	}
+}
+
+// WithHoles returns the recorded gaps and those of the overdue holes between the copied periods, the last found first.
+func (p Probing) WithHoles(recorded []gap.Gap, now time.Time) []gap.Gap {
+	if p.CopiedFrom.IsZero() {
+		return recorded
+	}
+	marks := NewWatermarks(p.Periods, time.Time{})
+	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
+		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
+	}
+	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Patience: p.Patience(p.Deadline)}.unprobedFrom(time.Time{})
+	all := append(holes, recorded...)
+	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
+	return all
+}
+
+// Unreached returns the addresses that have not answered for longer than a restart of kube-apiserver takes.
+func (p Probing) Unreached() (addresses []string) {
+	const restart = time.Minute
+	for address, since := range p.UnansweredSince {
+		if p.SentAt.Sub(since) >= restart {
+			addresses = append(addresses, address)
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// UnreachedNote is what an answer says about the kube-apiservers that probes do not reach.
+func UnreachedNote(addresses []string) string {
+	return fmt.Sprintf("Probes do not reach the kube-apiservers %q, so nothing shows that their audit logs are read. Run mintlog doctor.", addresses)
 }
 
 // A Prober sends probes, and counts them in a state that its caller stores, so that a restart cannot hide a lost one.
@@ -82,8 +149,10 @@ type Prober interface {
 // ProbingKey is the ConfigMap's key for Probing. A projector before 0.5.0 removes it.
 const ProbingKey = "probes.json"
 
-// ProbeInterval returns the time between two rounds. Its upper bound keeps the watermarks of a day under 2 MiB.
-func ProbeInterval(deadline time.Duration) time.Duration { return min(deadline/4, 30*time.Second) }
+// ProbeInterval returns the time between two rounds.
+func ProbeInterval(deadline time.Duration) time.Duration { return min(deadline/4, longestInterval) }
+
+const longestInterval = 30 * time.Second
 
 // probeTransit is the least time that a probe is given to reach the archive.
 const probeTransit = 25 * time.Second
@@ -100,7 +169,12 @@ func (p Probing) Await(ctx context.Context, at time.Time) {
 	}
 }
 
+// DeadlineOr returns the caller's attribution deadline. If that is 0, it is the default or the installation's longer one.
+func (p Probing) DeadlineOr(deadline time.Duration) time.Duration {
+	return cmp.Or(deadline, max(p.Deadline, attribution.DefaultDeadline))
+}
+
 // Patience returns the age at which a watermark is overdue: the attribution deadline, unless probes cannot meet that.
 func (p Probing) Patience(deadline time.Duration) time.Duration {
-	return max(cmp.Or(deadline, attribution.DefaultDeadline), p.Interval+probeTransit)
+	return max(p.DeadlineOr(deadline), p.Interval+probeTransit)
 }

@@ -9,42 +9,6 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
-// A Run is a range of probes of one series that have all arrived. It covers the time from the start of its first whole
-// round to the end of its last.
-type Run struct {
-	Series      int64
-	First, Last int64
-	From, Until time.Time // zero if no round starts, or ends, in it
-}
-
-// Contains reports whether the other run adds nothing to this one.
-func (r Run) Contains(other Run) bool {
-	return r.Series == other.Series && r.First <= other.First && other.Last <= r.Last && !other.Until.After(r.Until)
-}
-
-func (r Run) isEmpty() bool { return r.From.IsZero() || r.Until.Before(r.From) }
-
-// JoinRuns merges the runs that no missing probe separates. Their order does not matter.
-func JoinRuns(runs []Run) (joined []Run) {
-	byNumber := func(a, b Run) int { return cmp.Or(cmp.Compare(a.Series, b.Series), cmp.Compare(a.First, b.First)) }
-	for _, r := range slices.SortedFunc(slices.Values(runs), byNumber) {
-		if len(joined) == 0 {
-			joined = append(joined, r)
-			continue
-		}
-		last := &joined[len(joined)-1]
-		if last.Series != r.Series || r.First > last.Last+1 {
-			joined = append(joined, r)
-			continue
-		}
-		last.Last, last.Until = max(last.Last, r.Last), later(last.Until, r.Until)
-		if last.From.IsZero() || !r.From.IsZero() && r.From.Before(last.From) {
-			last.From = r.From
-		}
-	}
-	return joined
-}
-
 // Watermarks say in which time probes got through the audit log, ingest, the stream and the archive.
 type Watermarks struct {
 	// RequiredFrom is the time from which only probes prove coverage. If it is zero, coverage is unproven.
@@ -52,22 +16,36 @@ type Watermarks struct {
 	// ReadFrom is the time before which runs may not have been read, so that holes which end earlier mean nothing.
 	ReadFrom time.Time
 
-	runs []Run // that cover some time, by start
+	periods []Run // by number
 }
 
 // NewWatermarks returns the watermarks of some runs. Probes are required from the first of them.
 func NewWatermarks(runs []Run, readFrom time.Time) Watermarks {
-	w := Watermarks{ReadFrom: readFrom, runs: slices.DeleteFunc(JoinRuns(runs), Run.isEmpty)}
-	slices.SortStableFunc(w.runs, func(a, b Run) int { return a.From.Compare(b.From) })
-	if len(w.runs) > 0 {
-		w.RequiredFrom = w.runs[0].From
+	w := Watermarks{ReadFrom: readFrom, periods: Periods(runs)}
+	if len(w.periods) > 0 {
+		w.RequiredFrom = slices.MinFunc(w.periods, byStart).From
 	}
 	return w
 }
 
+func byStart(a, b Run) int { return a.From.Compare(b.From) }
+
+// start returns the time from which a missing probe is a hole. It is zero if there is none.
+func (w Watermarks) start() time.Time {
+	if len(w.periods) == 0 {
+		return w.RequiredFrom
+	}
+	oldest := slices.MinFunc(w.periods, byStart)
+	hasFirstProbe := oldest.First == 1 && oldest.Series <= w.RequiredFrom.Unix() // none was sent before it
+	if hasFirstProbe || w.RequiredFrom.IsZero() {
+		return oldest.From
+	}
+	return earlier(w.RequiredFrom, oldest.From)
+}
+
 // End returns the newest covered time, or zero if no probe has passed.
 func (w Watermarks) End() (end time.Time) {
-	for _, r := range w.runs {
+	for _, r := range w.periods {
 		end = later(end, r.Until)
 	}
 	return end
@@ -75,66 +53,85 @@ func (w Watermarks) End() (end time.Time) {
 
 // Holes returns the periods that probes should cover and do not, oldest first. The last one has no end.
 func (w Watermarks) Holes() (holes []Span) {
-	var reached Run // that ends last, so far
-	for _, r := range w.runs {
-		from, required := later(reached.Until, w.RequiredFrom), !w.RequiredFrom.IsZero()
-		if r.Series == reached.Series { // probes were lost, even if a rollback has reset RequiredFrom since
-			from, required = reached.Until, true
+	reached := w.start()
+	for _, r := range slices.SortedFunc(slices.Values(w.periods), byStart) {
+		if reached.Before(r.From) {
+			holes = append(holes, holeSpan(reached, r.From))
 		}
-		if required && from.Before(r.From) && r.From.After(w.ReadFrom) {
-			holes = append(holes, Span{
-				Cause: NoProbe, From: from, Until: r.From, Detail: "no probe got through the audit log to the archive", Remedy: "Run mintlog verify.",
-			})
-		}
-		if r.Until.After(reached.Until) {
-			reached = r
-		}
+		reached = later(reached, r.Until)
 	}
+	holes = slices.DeleteFunc(append(holes, w.holesInClockSteps()...), func(hole Span) bool { return !hole.Until.After(w.ReadFrom) })
+	slices.SortFunc(holes, func(a, b Span) int { return a.From.Compare(b.From) })
 	if w.RequiredFrom.IsZero() {
 		return holes
 	}
-	return append(holes, Span{
-		Cause: NoProbe, From: later(reached.Until, w.RequiredFrom), Detail: "no newer probe has got through the audit log to the archive",
-		Remedy: "Run mintlog doctor.",
-	})
+	return append(holes, holeSpan(reached, time.Time{}))
+}
+
+// holesInClockSteps returns the holes of probes that are missing between two periods whose times overlap. Either time can
+// be the wrong one, so the hole extends from both for as long as sending those probes can have taken.
+func (w Watermarks) holesInClockSteps() (holes []Span) {
+	for i := 1; i < len(w.periods); i++ {
+		before, after := w.periods[i-1], w.periods[i]
+		if before.Series == after.Series && !before.Until.Before(after.From) {
+			length := time.Duration(after.First-before.Last) * longestInterval
+			holes = append(holes, holeSpan(after.From.Add(-length), before.Until.Add(length)))
+		}
+	}
+	return holes
+}
+
+func holeSpan(from, until time.Time) Span {
+	if until.IsZero() {
+		return Span{Cause: NoProbe, From: from, Detail: "no newer probe has got through the audit log to the archive", Remedy: "Run mintlog doctor."}
+	}
+	return Span{Cause: NoProbe, From: from, Until: until, Detail: "no probe got through the audit log to the archive", Remedy: "Run mintlog gaps."}
 }
 
 // UnprovenNote is what an answer says if probes are not required yet.
 const UnprovenNote = "Coverage is unproven: no probe has got through the audit log since the upgrade. Run mintlog doctor."
 
-// probeSource is the source of the gap by which an operator accepts a hole.
+// probeSource is the source of the gap that an overdue hole is. Such a gap follows from the periods and is not stored, so
+// late probes remove it.
 const probeSource = gap.Archive + "probes"
 
-// GapOfHole returns a hole that has ended as a loss that can be accepted.
-func GapOfHole(hole Span) gap.Gap {
-	return gap.Gap{Source: probeSource, Reason: "no probe got through", From: hole.From, Until: hole.Until, FoundAt: hole.Until}
-}
+// IsHole reports whether a gap consists of missing probes.
+func IsHole(g gap.Gap) bool { return g.Source == probeSource }
+
+// IsOngoing reports whether a gap is the time since the newest probe. It still grows, so it cannot be accepted.
+func IsOngoing(g gap.Gap) bool { return IsHole(g) && g.Until.IsZero() }
 
 // replayMargin is how far a hole can reach beyond the loss that caused it: to the probes before and after that.
 const replayMargin = time.Minute
 
 // isSettled reports whether an operator has accepted a hole, or a replay has recovered the part of the log that it lies in.
-func isSettled(hole Span, gaps []gap.Gap) bool {
+func isSettled(hole gap.Gap, gaps []gap.Gap) bool {
 	return !hole.Until.IsZero() && slices.ContainsFunc(gaps, func(g gap.Gap) bool {
 		if !g.AcceptedAt.IsZero() {
-			return g.Covers(GapOfHole(hole))
+			return g.Covers(hole)
 		}
 		recovered := !g.Open() && g.OfLog() && g.Source != gap.Projector && !g.From.IsZero()
 		return recovered && !hole.From.Before(g.From.Add(-replayMargin)) && !hole.Until.After(g.End().Add(replayMargin))
 	})
 }
 
-// Unprobed returns the holes that are overdue, and the start of the first hole whose probes may still arrive. An answer
-// ends at that watermark. It is zero if coverage is unproven or the newest probe is overdue.
-func (a Archive) Unprobed() (overdue []Span, watermark time.Time) {
-	start := a.Start().Until
+// Unprobed returns the gaps of the holes that are overdue, and the start of the first hole whose probes may still arrive.
+// An answer ends at that watermark. It is zero if coverage is unproven or the newest probe is overdue.
+func (a Archive) Unprobed() (overdue []gap.Gap, watermark time.Time) {
+	return a.unprobedFrom(a.Start().Until)
+}
+
+func (a Archive) unprobedFrom(start time.Time) (overdue []gap.Gap, watermark time.Time) {
 	for _, hole := range a.Watermarks.Holes() {
-		expired := !hole.Until.IsZero() && !hole.Until.After(start)
-		if isYoung := a.Now.Sub(hole.From) < a.Patience; isYoung && !expired {
-			return overdue, slices.MinFunc([]time.Time{hole.From, a.Now}, time.Time.Compare)
+		if hasExpired := !hole.Until.IsZero() && !hole.Until.After(start); hasExpired {
+			continue
 		}
-		if hole.From = later(hole.From, start); !expired && !isSettled(hole, a.Gaps) {
-			overdue = append(overdue, hole)
+		if a.Now.Sub(hole.From) < a.Patience {
+			return overdue, earlier(hole.From, a.Now)
+		}
+		g := gap.Gap{Source: probeSource, Reason: "no probe got through", From: later(hole.From, start), Until: hole.Until, FoundAt: cmp.Or(hole.Until, a.Now.UTC())}
+		if !isSettled(g, a.Gaps) {
+			overdue = append(overdue, g)
 		}
 	}
 	return overdue, time.Time{}
@@ -146,3 +143,5 @@ func InTransit(at, watermark time.Time) bool {
 }
 
 func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }

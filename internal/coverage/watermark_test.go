@@ -60,7 +60,7 @@ func TestUnprobed(t *testing.T) {
 	}
 	broken := []Run{run(1, 1, 60, 40), run(1, 10, 30, 1)}
 	hole := Span{From: ago(40), Until: ago(30)}
-	accepted := GapOfHole(hole)
+	accepted := gap.Gap{Source: probeSource, From: hole.From, Until: hole.Until}
 	accepted.AcceptedAt = now
 	for name, c := range map[string]struct {
 		runs      []Run
@@ -76,8 +76,15 @@ func TestUnprobed(t *testing.T) {
 		"new, and never passed":               {required: ago(60), overdue: []Span{{From: ago(60)}}},
 		"archiving enabled later":             {runs: []Run{run(1, 9, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(60), Until: ago(30)}}, watermark: ago(1)},
 		"lost":                                {runs: broken, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
-		"lost before a rollback":              {runs: append(broken[:2:2], run(2, 1, 0.5, 0.1)), required: ago(0.5), overdue: []Span{hole}, watermark: ago(0.1)},
-		"a long pause":                        {runs: []Run{run(1, 1, 60, 40), run(2, 7, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"lost before a rollback":              {runs: append(broken[:2:2], run(2, 1, 0.5, 0.1)), required: ago(0.5), overdue: []Span{hole}, watermark: ago(1)},
+		"between series before a rollback":    {runs: []Run{run(1, 1, 60, 40), run(2, 1, 30, 20), run(3, 1, 10, 1)}, required: ago(10), overdue: []Span{hole, {From: ago(20), Until: ago(10)}}, watermark: ago(1)},
+		"a series from a slow clock":          {runs: append(broken[:2:2], Probe{Series: ago(50).Unix(), Number: 1, Opens: true, Closes: true}.Run(now)), required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"a fast clock that was corrected":     {runs: []Run{run(1, 1, 60, -120), run(1, 7, 50, 40), run(1, 20, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
+		"a fast clock before a loss":          {runs: []Run{run(1, 1, 60, 20), run(1, 26, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(40), Until: ago(10)}}, watermark: ago(1)},
+		"no probe was sent in a long pause":   {runs: []Run{run(1, 1, 60, 40), run(1, 7, 10, 1)}, required: ago(60), watermark: ago(1)},
+		"the first probe was sent late":       {runs: []Run{run(ago(60).Unix(), 1, 30, 1)}, required: ago(60), watermark: ago(1)},
+		"an earlier series is lost":           {runs: []Run{run(ago(30).Unix(), 1, 30, 1)}, required: ago(40), overdue: []Span{hole}, watermark: ago(1)},
+		"a new counter":                       {runs: []Run{run(1, 1, 60, 40), run(2, 7, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
 		"overtaken":                           {runs: []Run{run(1, 1, 60, 1.5), run(1, 8, 0.5, 0.5)}, required: ago(60), watermark: ago(1.5)},
 		"a fast clock":                        {runs: []Run{run(1, 1, 60, -5)}, required: ago(60), watermark: now},
 		"accepted":                            {runs: broken, required: ago(60), gaps: []gap.Gap{accepted}, watermark: ago(1)},
@@ -92,9 +99,10 @@ func TestUnprobed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := Archive{Now: now, Retention: 7 * day, Installed: march(1, 0), Gaps: c.gaps, Patience: 2 * time.Minute, Watermarks: NewWatermarks(c.runs, c.readFrom)}
 			a.Watermarks.RequiredFrom = c.required
-			overdue, watermark := a.Unprobed()
-			for i, span := range overdue {
-				overdue[i] = Span{From: span.From, Until: span.Until}
+			gaps, watermark := a.Unprobed()
+			var overdue []Span
+			for _, g := range gaps {
+				overdue = append(overdue, Span{From: OfGap(g).From, Until: OfGap(g).Until})
 			}
 			assert.Equal(t, c.overdue, overdue)
 			assert.Equal(t, c.watermark, watermark)

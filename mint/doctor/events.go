@@ -48,7 +48,7 @@ func (a *arrival) see(auditID string, end time.Time, ask func() ([]event.Event, 
 	var list []event.Event
 	list, a.err = ask()
 	for _, e := range list {
-		if e.AuditID == auditID {
+		if _, isMint := e.Operation(); isMint && e.AuditID == auditID { // the mint server's Secret update has the same audit ID
 			a.received, a.final = a.received || e.Stage == event.RequestReceived, a.final || e.Stage != event.RequestReceived
 		}
 	}

@@ -81,6 +81,10 @@ func (f streamFacts) stands(c stream.ConsumerState) bool {
 	if i < 0 || waiting(f.before[i]) == 0 || waiting(c) == 0 || c.Handled != f.before[i].Handled {
 		return false
 	}
+	// After a restart, the events that the previous process held wait for their redelivery.
+	if isCaughtUp := c.Pending == 0 && c.Readers > 0; isCaughtUp && c.Name == stream.ProjectorEvents {
+		return false
+	}
 	return !c.Name.IsLate() || c.Delivered == f.before[i].Delivered
 }
 

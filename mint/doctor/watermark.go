@@ -5,32 +5,66 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
+	"errors"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/gap"
 )
 
-// checkCoverage finds out how far the probes get. It leaves signatures, and holes in the past, to verify.
+// checkCoverage finds out how far the probes get, and which gaps are open. It leaves signatures to verify.
 func (d *Doctor) checkCoverage(ctx context.Context, _ *cluster) []Finding {
-	if d.Archive == nil {
-		return []Finding{warn("pass --victorialogs", "not checked: --victorialogs was not given")}
-	}
-	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, coverage.ConfigMapName, metav1.GetOptions{})
-	var probing coverage.Probing
-	if err == nil {
-		err = json.Unmarshal([]byte(cmp.Or(configMap.Data[coverage.ProbingKey], "{}")), &probing)
-	}
-	if err != nil {
+	probing, gaps, err := d.readCoverage(ctx)
+	if err != nil && d.Archive != nil {
 		return []Finding{warn("check that it exists, and that you may get it", "not checked: cannot read the %s ConfigMap: %s", coverage.ConfigMapName, words(err))}
 	}
-	patience := probing.Patience(d.AttributionDeadline)
-	marks, err := d.Archive.Watermarks(ctx, d.now().Add(-patience), func(ed25519.PublicKey) bool { return true })
+	return slices.Concat([]Finding{d.checkWatermark(ctx, probing)}, judgeReach(probing), judgeGaps(gaps))
+}
+
+// readCoverage returns the gaps that "mintlog gaps" lists, except those that another finding reports.
+func (d *Doctor) readCoverage(ctx context.Context) (probing coverage.Probing, gaps []gap.Gap, err error) {
+	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, coverage.ConfigMapName, metav1.GetOptions{})
 	if err != nil {
-		return []Finding{warn("see the archive check", "not checked: cannot query the archive: %s", words(err))}
+		return probing, nil, err
 	}
-	return []Finding{judgeCoverage(probing, marks.End(), d.now(), patience)}
+	accepted, err := coverage.ParseAccepted(configMap.Annotations)
+	err = errors.Join(err,
+		json.Unmarshal([]byte(cmp.Or(configMap.Data[coverage.ProbingKey], "{}")), &probing),
+		json.Unmarshal([]byte(cmp.Or(configMap.Data[coverage.GapsKey], "[]")), &gaps))
+	return probing, slices.DeleteFunc(probing.WithHoles(accepted.Overlay(gaps), d.now()), func(g gap.Gap) bool {
+		isInStreamCheck := d.Stream != nil && !coverage.IsHole(g)
+		return isInStreamCheck || coverage.IsOngoing(g)
+	}), err
+}
+
+func (d *Doctor) checkWatermark(ctx context.Context, probing coverage.Probing) Finding {
+	if d.Archive == nil {
+		return warn("pass --victorialogs", "not checked: --victorialogs was not given")
+	}
+	marks, err := d.Archive.Watermarks(ctx, d.now(), func(ed25519.PublicKey) bool { return true })
+	if err != nil {
+		return warn("see the archive check", "not checked: cannot query the archive: %s", words(err))
+	}
+	return judgeCoverage(probing, marks.End(), d.now(), probing.Patience(d.AttributionDeadline))
+}
+
+// judgeReach says which kube-apiservers the probes speak for.
+func judgeReach(probing coverage.Probing) []Finding {
+	switch unreached := probing.Unreached(); {
+	case probing.CopiedFrom.IsZero() || probing.Sent == 0: // the projector has not recorded it
+		return nil
+	case probing.Addresses == 0:
+		return []Finding{warn("apply this release's RBAC, or pass --probe-address to the projector",
+			"the projector may not get the kubernetes EndpointSlice, so it probes only one kube-apiserver")}
+	case len(unreached) > 0:
+		return []Finding{warn("allow the projector to connect to them, or correct its --probe-address",
+			"these kube-apiservers do not answer probes, so nothing shows that their audit logs are read: %s", some(unreached))}
+	}
+	return []Finding{good("%d of %s answered the last probes", probing.Addresses-len(probing.UnansweredSince),
+		counted(probing.Addresses, "kube-apiserver address", "kube-apiserver addresses"))}
 }
 
 func judgeCoverage(probing coverage.Probing, watermark, now time.Time, patience time.Duration) Finding {

@@ -35,3 +35,14 @@ func TestJudgeCoverage(t *testing.T) {
 		})
 	}
 }
+
+func TestJudgeReach(t *testing.T) {
+	probing := coverage.Probing{Sent: 9, SentAt: now}
+	assert.Empty(t, judgeReach(probing), "0.5.0 does not record it")
+	probing.CopiedFrom = now
+	expect(t, judgeReach(probing), Warn, "probes only one kube-apiserver")
+	probing.Addresses = 3
+	expect(t, judgeReach(probing), OK, "3 of 3 kube-apiserver addresses")
+	probing.UnansweredSince = map[string]time.Time{"cp-2:6443": now.Add(-time.Hour)}
+	expect(t, judgeReach(probing), Warn, "cp-2:6443")
+}

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 )
 
 var chartObjects = metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=mintlog"}
@@ -88,9 +90,33 @@ func (d *Doctor) checkPods(ctx context.Context, c *cluster) []Finding {
 	if err := c.the(listWorkloads); err != nil {
 		return append(d.lookAtPods(ctx, c), unseen(err, listWorkloads))
 	}
-	findings := d.judgeWorkloads(c)
+	findings := append(d.judgeWorkloads(c), d.checkMountedSecrets(ctx, c.pods)...)
 	if len(findings) > 0 && len(c.pods) == 0 {
 		return findings
 	}
 	return append(findings, d.lookAtPods(ctx, c)...)
+}
+
+// checkMountedSecrets reports deleted Secrets that a running pod needs for its next start. It reads only their metadata.
+func (d *Doctor) checkMountedSecrets(ctx context.Context, pods []corev1.Pod) []Finding {
+	required := map[string]bool{}
+	for _, pod := range pods {
+		for _, volume := range pod.Spec.Volumes {
+			if s := volume.Secret; s != nil && pod.Status.Phase == corev1.PodRunning && !ptr.Deref(s.Optional, false) {
+				required[s.SecretName] = true
+			}
+		}
+	}
+	var missing []string
+	for name := range required {
+		secrets := d.metadata.Resource(corev1.SchemeGroupVersion.WithResource("secrets")).Namespace(d.Identities.Namespace)
+		if _, err := secrets.Get(ctx, name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return []Finding{warn("restore them; for the stream's keys, follow docs/guides/recover-from-a-loss.md",
+		"pods cannot start again, because Secrets that they mount are missing: %s", some(missing))}
 }

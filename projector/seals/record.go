@@ -33,7 +33,7 @@ const RevokedKeysAnnotation = "credentials.cozystack.io/revoked-keys"
 const (
 	headsKey      = "seals.json"
 	publicKeysKey = "public-keys"
-	gapsKey       = "gaps.json"
+	gapsKey       = coverage.GapsKey
 	changeRowsKey = "change-rows.json"
 	versionKey    = "version"
 

@@ -42,7 +42,7 @@ type Recorder struct {
 // Register exports the number of gaps that nobody has accepted. Call it before Run.
 func (r *Recorder) Register(registerer prometheus.Registerer) {
 	r.unaccepted = promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{
-		Name: "mintlog_gaps_unaccepted", Help: "Open audit log gaps that nobody has accepted; absent while the projector cannot tell.",
+		Name: "mintlog_gaps_unaccepted", Help: "Open audit log gaps that nobody has accepted, including past periods with lost probes; absent while the projector cannot tell.",
 	}, nil)
 }
 
@@ -85,13 +85,22 @@ func (r *Recorder) measure(ctx context.Context, configMap *corev1.ConfigMap) err
 	}
 	accepted, invalid := coverage.ParseAccepted(configMap.Annotations)
 	gaps, err := r.Stream.Gaps(ctx)
-	if err = errors.Join(invalid, err); err != nil {
+	record, unreadable := decode(configMap)
+	if err = errors.Join(invalid, err, unreadable); err != nil {
 		r.unaccepted.Reset()
 		return err
 	}
-	ofLog := slices.DeleteFunc(coverage.Outstanding(accepted.Overlay(gaps)), func(g gap.Gap) bool { return !g.OfLog() })
-	r.unaccepted.WithLabelValues().Set(float64(len(ofLog)))
+	gaps = record.Probing.WithHoles(accepted.Overlay(gaps), time.Now())
+	r.unaccepted.WithLabelValues().Set(float64(len(slices.DeleteFunc(coverage.Outstanding(gaps), hasOwnAlert))))
 	return nil
+}
+
+// hasOwnAlert reports whether MintlogWatermarkStale or MintlogArchiveDropped reports a gap.
+func hasOwnAlert(g gap.Gap) bool {
+	if coverage.IsHole(g) {
+		return coverage.IsOngoing(g)
+	}
+	return !g.OfLog()
 }
 
 func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) error {
@@ -135,19 +144,44 @@ func (r *Recorder) addSeals(ctx context.Context, record *Record) error {
 	return err
 }
 
-// probe sends the probes that are due, and notes when an upgraded installation has passed its first.
-func (r *Recorder) probe(ctx context.Context, record *Record, isNew bool) (err error) {
+// probe notes which probes have arrived, and sends those that are due.
+func (r *Recorder) probe(ctx context.Context, record *Record, isNew bool) error {
 	if r.Prober == nil {
 		return nil
 	}
-	if record.Probing.RequiredFrom.IsZero() && record.Probing.Sent > 0 {
-		var proven time.Time
-		// The archiver may name a run from before a rollback, during which no probes were sent.
-		if proven, err = archive.ProvenFrom(ctx, r.Stream); !proven.IsZero() {
-			record.Probing.RequiredFrom = slices.MaxFunc([]time.Time{proven, time.Unix(record.Probing.Series, 0).UTC()}, time.Time.Compare)
-		}
+	if err := r.checkPause(ctx, &record.Probing, time.Now()); err != nil {
+		return err
 	}
-	return errors.Join(err, r.Prober.Advance(ctx, &record.Probing, isNew))
+	return errors.Join(r.noteArrivals(ctx, &record.Probing), r.Prober.Advance(ctx, &record.Probing, isNew))
+}
+
+// longestUnwatchedPause is how long a pause stays covered if the stream was replaced during it.
+const longestUnwatchedPause = 5 * time.Minute
+
+// checkPause discards the counter if mintlog was reinstalled during a long pause, which makes that pause a hole. Ingest's
+// positions may be lost with the stream, and then no gap would reveal a break in the log.
+func (r *Recorder) checkPause(ctx context.Context, state *coverage.Probing, now time.Time) error {
+	if state.Series == 0 || now.Sub(state.SentAt) <= longestUnwatchedPause {
+		return nil
+	}
+	created, err := r.Stream.Created(ctx, stream.ArchiverBatches)
+	if created.After(state.SentAt) {
+		state.Series = 0
+	}
+	return err
+}
+
+func (r *Recorder) noteArrivals(ctx context.Context, state *coverage.Probing) error {
+	batch, _, err := r.Stream.LastBatch(ctx)
+	if errors.Is(err, stream.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	runs, err := coverage.RunsOfBatch(batch)
+	state.NoteArrivals(runs)
+	return err
 }
 
 // probeAtExit sends a round while ingest may be stopping too. Those probes mark where it has to resume reading, so
@@ -160,7 +194,7 @@ func (r *Recorder) probeAtExit(ctx context.Context) error {
 		return err
 	}
 	record, err := decode(configMap)
-	if err != nil || record.Probing.Sent == 0 {
+	if err != nil || record.Probing.Sent == 0 || time.Since(record.Probing.SentAt) > longestUnwatchedPause {
 		return err
 	}
 	return errors.Join(r.Prober.Finish(ctx, &record.Probing), r.store(ctx, configMap, record))

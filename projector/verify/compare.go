@@ -74,8 +74,11 @@ func (r *Report) compare(a *account, o *Options) {
 	if c.outcome.Reason == archive.ReasonPending && c.differsOnlyLater() {
 		c.outcome.Reason = ""
 	}
+	if err == nil && c.outcome.Reason == "" {
+		c.checkStoredPassword()
+	}
 	if c.outcome.Reason != "" {
-		c.outcome.Message = messages[c.outcome.Reason]
+		c.outcome.Message = cmp.Or(c.outcome.Message, messages[c.outcome.Reason])
 		r.Unverified = append(r.Unverified, c.outcome)
 	}
 	r.addLosses(c.losses)

@@ -7,11 +7,15 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/history"
 )
 
 // An extent is what the archive can speak for, once its rows have been checked.
@@ -116,4 +120,25 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		}
 	}
 	return found
+}
+
+// checkStoredPassword doubts an account whose password was replaced by a write that neither its history nor the archive has.
+func (c *comparison) checkStoredPassword() {
+	newest, own := c.ledger.Newest(), attribution.Components(c.options.OwnUsers)
+	isOutOfBand := c.ledger.StoredDigest(newest.AuditID, c.secret.Data[corev1.BasicAuthPasswordKey]) != newest.Stored
+	if !isOutOfBand || len(c.shown.Writers) > 0 { // judge has compared the writers with the archive
+		return
+	}
+	entry := coverage.Entry{At: newest.At, Skewed: slices.ContainsFunc(c.shown.Findings, func(f history.Finding) bool { return f.Type == history.FindingSkewed })}
+	uncovered, isExplained := c.options.coverage.Explain(newest.At, c.options.Now)
+	switch {
+	case slices.ContainsFunc(c.all, func(e event.Event) bool { return entry.MayBeOverwrittenBy(&e, attribution.Classify(&e, own)) }):
+	case c.options.proof.isLater(c.lastChange()):
+		c.doubt(archive.ReasonPending)
+	case isExplained:
+		c.doubt(reasons[uncovered.Cause])
+	default:
+		c.doubt(ReasonMissingChange)
+		c.outcome.Message = "its password was not set by mintlog, and VictoriaLogs lacks that write: run mintlog doctor, and mint a new password"
+	}
 }

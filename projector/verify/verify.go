@@ -49,7 +49,9 @@ type Report struct {
 	Until time.Time `json:"until,omitzero"`
 	// Unproven is true if no probe shows that the archive, or the export, has the newest events.
 	Unproven bool `json:"unproven,omitempty"`
-	Export   bool `json:"-"` // was checked, and no cluster
+	// Unprobed are the addresses of the kube-apiservers that probes do not reach.
+	Unprobed []string `json:"unprobed,omitempty"`
+	Export   bool     `json:"-"` // was checked, and no cluster
 }
 
 // A Loss is an open gap, or something missing from the archive, that nobody has accepted.
@@ -91,7 +93,7 @@ type Options struct {
 	Secrets func(context.Context, func(*corev1.Secret)) error
 	// OwnUsers are the usernames of mintlog's components.
 	OwnUsers []string
-	// Deadline is the attribution deadline. Zero means the default.
+	// Deadline is the attribution deadline. Zero means the one in Record, or the default.
 	Deadline time.Duration
 	// Since is the time from which no day may be missing. If it is zero, VictoriaLogs' retention decides.
 	Since    time.Time
@@ -120,6 +122,7 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	if o.Since.IsZero() && retention > 0 {
 		o.Since = o.Now.Add(24*time.Hour - retention)
 	}
+	o.Deadline = o.Record.Probing.DeadlineOr(o.Deadline)
 	o.Record.Probing.Await(ctx, o.Now)
 	if o.proof, err = readProof(ctx, &o, retention); err != nil {
 		return nil, err
@@ -143,7 +146,7 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	o.extent = newExtent(&o, &verdict, retention)
-	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{})}
+	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{}), Unprobed: o.Record.Probing.Unreached()}
 	report.addLosses(slices.Concat(coverage.Outstanding(report.Gaps), verdict.Losses))
 	report.addProof(o.proof)
 	var merging sync.Mutex

@@ -19,7 +19,7 @@ const projectorLag = ledger.WriteBudget
 
 // A proof is what the probes say about the checked range.
 type proof struct {
-	holes []coverage.Span
+	holes []gap.Gap
 	// end is where the check ends, because later events may be in transit. It is zero unless probes get through.
 	end      time.Time
 	unproven bool
@@ -27,14 +27,13 @@ type proof struct {
 
 // readProof must come before the Secrets and the rows are read, so that they have all that the watermark vouches for.
 func readProof(ctx context.Context, o *Options, retention time.Duration) (p proof, err error) {
-	known, err := o.Record.Coverage(ctx, o.Archive, time.Time{}, o.Now, o.Deadline)
+	known, err := o.Record.Coverage(ctx, o.Archive, o.Since, o.Now, o.Deadline)
 	if err != nil {
 		return p, err
 	}
 	known.Retention = retention
 	known.Oldest = known.Watermarks.RequiredFrom // without a known retention, nothing shows that a hole has expired
 	p.holes, p.end = known.Unprobed()
-	p.holes = slices.DeleteFunc(p.holes, func(hole coverage.Span) bool { return !hole.Until.IsZero() && hole.Until.Before(o.Since) })
 	p.unproven = known.Watermarks.RequiredFrom.IsZero()
 	if projected := o.Now.Add(-projectorLag); p.end.After(projected) {
 		p.end = projected
@@ -47,9 +46,9 @@ func (r *Report) addProof(p proof) {
 	r.Until, r.Unproven = p.end.UTC(), p.unproven
 	r.Log.Doubts = slices.DeleteFunc(r.Log.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonPending && p.isLater(d.First) })
 	for _, hole := range p.holes {
-		r.Log.Doubts = append(r.Log.Doubts, archive.Doubt{Reason: archive.ReasonNoProbe, Message: hole.Detail, First: hole.From, Last: hole.Until})
-		if !hole.Until.IsZero() {
-			r.addLosses([]gap.Gap{coverage.GapOfHole(hole)})
+		r.Log.Doubts = append(r.Log.Doubts, archive.Doubt{Reason: archive.ReasonNoProbe, Message: coverage.OfGap(hole).Detail, First: hole.From, Last: hole.Until})
+		if !coverage.IsOngoing(hole) {
+			r.addLosses([]gap.Gap{hole})
 		}
 	}
 }

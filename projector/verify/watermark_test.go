@@ -166,3 +166,21 @@ func (w *world) compareUntil(end, now time.Time, events []event.Event) string {
 	})
 	return summary(report.conclude())
 }
+
+func TestUnloggedDirectWrite(t *testing.T) {
+	for name, c := range map[string]struct {
+		ago  time.Duration
+		want string
+	}{
+		"before the end of the check": {time.Hour, "Inconclusive account:MissingChange"},
+		"after it":                    {time.Second, "Inconclusive account:Pending"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, now := newWorld(t), hoursLater(12)
+			events := w.projectedMint(0)
+			w.writeDirectly(1)
+			w.secret.ManagedFields = []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: now.Add(-c.ago)}}}
+			assert.Equal(t, c.want, w.compareUntil(now.Add(-20*time.Second), now, events))
+		})
+	}
+}

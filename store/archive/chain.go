@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -44,6 +45,7 @@ type chain struct {
 	heads    Heads
 	recent   map[identityDigest]uint64 // events of the last batches, with the batch's sequence
 
+	probes     coverage.ProbeRecord
 	provenFrom time.Time // see ProvenFrom
 	// requiredFrom is the time from which a change row needs probes: when the chain began, or the first series of probes
 	// that arrived. It outlives a key and the rows in VictoriaLogs. A chain from before 0.5.0 has none at first.
@@ -117,7 +119,7 @@ func (c *chain) appendBatch(ctx context.Context, entries []entry) error {
 func (c *chain) publish(ctx context.Context, e envelope, lines [][]byte, entries []entry) error {
 	e.ProvenFrom, e.RequiredFrom = c.provenFrom, c.requiredFrom
 	body := compress(lines)
-	if len(body) > maxBody {
+	if len(body)+len(e.Probes) > maxBody {
 		return errTooLong
 	}
 	sequence, err := c.stream.AppendBatch(ctx, append(marshal(e), body...), c.sequence)
@@ -138,7 +140,7 @@ func (c *chain) follow(ctx context.Context) error {
 	if errors.Is(err, stream.ErrNotFound) {
 		c.continuous, c.derived, c.sealedPeriods = c.continuous && c.sequence == 0, change.Span{}, nil
 		c.sequence, c.since, c.heads, c.checked, c.recent = 0, time.Time{}, nil, nil, map[identityDigest]uint64{}
-		c.requiredFrom = earliestKnown(c.requiredFrom, time.Now().UTC())
+		c.probes, c.requiredFrom = nil, earliestKnown(c.requiredFrom, time.Now().UTC())
 		return nil
 	}
 	if err != nil {
@@ -177,6 +179,9 @@ func (c *chain) follow(ctx context.Context) error {
 func (c *chain) advance(sequence uint64, e envelope, identities []string) {
 	c.sequence, c.since, c.heads = sequence, e.Since, e.Heads
 	c.requiredFrom = earliestKnown(c.requiredFrom, e.RequiredFrom)
+	if len(e.Probes) > 0 {
+		c.probes = e.Probes
+	}
 	if c.deriving {
 		if c.derived, c.checked = e.Derived, e.Checked; e.Rows > 0 {
 			c.sealedPeriods = append(c.sealedPeriods, period{timeRange: timeRange{e.First, e.Last}, after: sequence, sealed: e.SealedAt})

@@ -88,7 +88,7 @@ func (c *chain) emptyEnvelope() envelope {
 	now := time.Now().UTC()
 	return envelope{
 		Version: sealVersion, Batch: newID(), First: now, Last: now, Key: c.key.Public().(ed25519.PublicKey), Since: c.since, Heads: c.heads, Derived: c.derived,
-		Checked: c.checked,
+		Checked: c.checked, Probes: c.probes,
 	}
 }
 

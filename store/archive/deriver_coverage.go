@@ -3,7 +3,6 @@ package archive
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
 	"errors"
 	"time"
 
@@ -22,14 +21,16 @@ func (d *deriver) probePatience() time.Duration {
 // probed returns the holes around a chunk that are overdue, and the watermark after which events may be in transit.
 func (d *deriver) probed(ctx context.Context, chunk timeRange) (c coverage.Coverage, watermark time.Time, err error) {
 	known := coverage.Archive{Now: time.Now(), Patience: d.probePatience()}
-	isOwn := func(key ed25519.PublicKey) bool { return key.Equal(d.options.Key.Public()) }
-	if known.Watermarks, err = d.options.Archive.Watermarks(ctx, chunk.from.Add(-attribution.CommitAfter), isOwn); err != nil {
+	if known.Watermarks, err = d.options.Archive.Watermarks(ctx, chunk.from.Add(-attribution.CommitAfter), d.isOwnKey); err != nil {
 		return c, watermark, err
 	}
 	d.chain.mu.Lock()
 	known.Watermarks.RequiredFrom = earliestKnown(known.Watermarks.RequiredFrom, d.chain.requiredFrom)
 	d.chain.mu.Unlock()
-	c.Missing, watermark = known.Unprobed()
+	holes, watermark := known.Unprobed()
+	for _, hole := range holes {
+		c.Exclude(coverage.OfGap(hole))
+	}
 	return c, watermark, nil
 }
 

@@ -197,9 +197,10 @@ type envelope struct {
 	Since   time.Time `json:"since"`
 	Heads   Heads     `json:"heads"` // once this batch is there
 
-	SealedAt     time.Time `json:"sealedAt,omitzero"`
-	ProvenFrom   time.Time `json:"provenFrom,omitzero"`
-	RequiredFrom time.Time `json:"requiredFrom,omitzero"`
+	SealedAt     time.Time            `json:"sealedAt,omitzero"`
+	ProvenFrom   time.Time            `json:"provenFrom,omitzero"`
+	RequiredFrom time.Time            `json:"requiredFrom,omitzero"`
+	Probes       coverage.ProbeRecord `json:"probes,omitempty"` // a release before 0.6.0 drops it
 	// FirstChange and LastChange are the times of the rows in a batch of change rows, which has no others.
 	FirstChange time.Time   `json:"firstChange,omitzero"`
 	LastChange  time.Time   `json:"lastChange,omitzero"`
@@ -242,6 +243,6 @@ func (c *chain) seal(entries []entry) (e envelope, lines [][]byte, err error) {
 	}
 	return envelope{
 		Version: sealVersion, Batch: s.Batch, Rows: len(entries) + 1, First: first, Last: last, Key: c.key.Public().(ed25519.PublicKey), Since: s.Since,
-		Heads: c.heads.with(s.Series, Head{s.Number, digest}), SealedAt: now, Derived: c.derived, Checked: c.checked,
+		Heads: c.heads.with(s.Series, Head{s.Number, digest}), SealedAt: now, Derived: c.derived, Checked: c.checked, Probes: c.probes,
 	}, append(lines, seal), nil
 }

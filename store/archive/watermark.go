@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,7 +17,7 @@ import (
 // watermarkSource marks the rows that say which probes have arrived. No query for events asks for it.
 const watermarkSource = "mintlog_watermark"
 
-// watermarkLead is how long before the end of its run a watermark can be filed.
+// watermarkLead is how far from the end of its run the newest watermark of that run can be filed.
 const watermarkLead = time.Hour
 
 // A watermark is the archiver's signed statement that a run of probes has arrived, and that VictoriaLogs has the events
@@ -87,37 +86,90 @@ func isSignedWatermark(r row, cluster string) bool {
 // Watermarks returns what the probes prove about the time from from on, by the rows that a trusted key has signed.
 func (a *Archive) Watermarks(ctx context.Context, from time.Time, trusts func(ed25519.PublicKey) bool) (coverage.Watermarks, error) {
 	runs, err := a.probeRuns(ctx, from, trusts)
-	beginsEarlier := func(r coverage.Run) bool { return !r.From.IsZero() && !r.From.After(from) }
-	if err == nil && !from.IsZero() && !slices.ContainsFunc(runs, beginsEarlier) { // from may lie in a hole
-		runs, err = a.probeRuns(ctx, time.Time{}, trusts)
-	}
 	return coverage.NewWatermarks(runs, from), err
 }
 
-var errForgedWatermark = errors.New("a watermark's signature is invalid")
+// Bounds of a query for watermarks.
+const (
+	minWatermarkPage, maxWatermarkPage = 64, 8192
+	maxExcludedKeys                    = 32
+)
 
-// probeRuns returns the runs that end at or after from, and perhaps earlier ones.
-func (a *Archive) probeRuns(ctx context.Context, from time.Time, trusts func(ed25519.PublicKey) bool) (runs []coverage.Run, err error) {
-	if !from.IsZero() {
-		from = from.Add(-watermarkLead)
+// probeRuns returns the signed runs back to the period that starts at or before from. It reads the newest rows, and
+// continues at the start of the period that they prove, so its cost follows the number of holes. Around a hole it reads
+// every row: the fragments that 0.5.0 signed may close it.
+func (a *Archive) probeRuns(ctx context.Context, from time.Time, trusts func(ed25519.PublicKey) bool) ([]coverage.Run, error) {
+	reader := watermarkReader{cluster: a.cluster, trusts: trusts}
+	var before time.Time
+	for size := minWatermarkPage; ; size = min(4*size, maxWatermarkPage) {
+		page, err := a.newestWatermarks(ctx, before, reader.untrusted, size)
+		if err != nil {
+			return nil, err
+		}
+		reader.add(page)
+		if len(page) < size {
+			return reader.runs, nil
+		}
+		reached := page[len(page)-1].at
+		next := reached.Add(time.Nanosecond) // more rows may have that time
+		if next.Equal(before) && size == maxWatermarkPage {
+			next = reached
+		}
+		for _, p := range reader.periods {
+			if p.Until.Before(reached) {
+				continue
+			}
+			if !p.From.After(from) {
+				return reader.runs, nil
+			}
+			if start := p.From.Add(watermarkLead); start.Before(next) {
+				next, size = start, minWatermarkPage
+			}
+		}
+		before = next
 	}
-	scan := func(pipe string, forged error) error {
-		return a.scan(ctx, from, time.Time{}, watermarkSource, pipe, func(r row) error {
-			if key := claimedKey(r); key == nil || !trusts(key) {
-				return nil
-			}
-			if !isSignedWatermark(r, a.cluster) {
-				return forged
-			}
-			if runs = append(runs, parseWatermark(r).Run); len(runs)%10_000 == 0 {
-				runs = coverage.JoinRuns(runs)
-			}
+}
+
+// newestWatermarks returns up to limit rows from before a time, newest first.
+func (a *Archive) newestWatermarks(ctx context.Context, before time.Time, excludedKeys []string, limit int) (page []*filed, err error) {
+	filter := ""
+	for _, key := range excludedKeys {
+		filter += "!" + exactly(fieldKey, key) + " "
+	}
+	err = a.eachWindow(ctx, time.Time{}, before, func(from, to time.Time) error {
+		if len(page) >= limit {
 			return nil
-		})
+		}
+		rows, err := a.collect(ctx, a.within(from, to, watermarkSource)+filter+"| sort by (_time) desc | limit "+strconv.Itoa(limit-len(page)))
+		page = append(page, rows...)
+		return err
+	})
+	return page, err
+}
+
+// A watermarkReader checks only the signatures of rows that add to the periods that it knows.
+type watermarkReader struct {
+	cluster string
+	trusts  func(ed25519.PublicKey) bool
+
+	runs, periods []coverage.Run
+	untrusted     []string // keys whose rows need not be read
+}
+
+func (w *watermarkReader) add(page []*filed) {
+	for _, f := range page {
+		run, key := parseWatermark(f.row).Run, claimedKey(f.row)
+		isKnown := slices.ContainsFunc(w.periods, func(p coverage.Run) bool { return p.Contains(run) })
+		switch {
+		case isKnown, key == nil:
+		case !w.trusts(key):
+			if name := base64.StdEncoding.EncodeToString(key); len(w.untrusted) < maxExcludedKeys && !slices.Contains(w.untrusted, name) {
+				w.untrusted = append(w.untrusted, name)
+			}
+		case isSignedWatermark(f.row, w.cluster):
+			w.runs, w.periods = append(w.runs, run), coverage.Periods(append(w.periods, run))
+		}
 	}
-	err = scan(`| sort by ("last" desc, "until" desc) partition by ("run", "key") limit 1`, errForgedWatermark)
-	if errors.Is(err, errForgedWatermark) { // it may hide the real one
-		err = scan("", nil)
-	}
-	return coverage.JoinRuns(runs), err
+	w.runs = coverage.JoinRuns(w.runs)
+	w.periods = coverage.Periods(w.runs)
 }

@@ -125,11 +125,12 @@ func TestWatermark(t *testing.T) {
 		}
 	})
 
-	t.Run("a restore leaves a hole", func(t *testing.T) {
+	t.Run("a restore leaves a hole if the stream is lost too", func(t *testing.T) {
 		backup := p.export("log_source:=" + watermarkSource + " | delete _stream, _stream_id")
 		p.pass(4)
 		settled(t, p.stream)
 		p.stop()
+		p.stream = openStream(p.T, p.TempDir())
 		p.start()
 		require.NoError(t, p.archive.insert(t.Context(), compress([][]byte{[]byte(backup)})))
 		p.pass(5)

@@ -17,13 +17,19 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
-const watermarkPoll = 250 * time.Millisecond
+const (
+	watermarkPoll = 250 * time.Millisecond
+	// reviewInterval is how often all periods are compared with VictoriaLogs, which a restore may have set back.
+	reviewInterval = 10 * time.Minute
+	// maxClockLead is how far a probe can cover time beyond its arrival in the stream.
+	maxClockLead = time.Minute
+)
 
 // defaultProber is whose probes count without ArchiverOptions.Own. It is the projector's default too.
 var defaultProber = attribution.Components([]string{attribution.NamespacePrefix("mintlog") + "projector"})
 
-// A watermarker turns the probes that arrive into watermarks. Its state is the watermarks in VictoriaLogs: it extends only
-// a run that it reads there, so a restore leaves a hole, and any number of replicas can share the probes.
+// A watermarker joins the probes that arrive in the chain's record, which all replicas share. It signs each period of that
+// record that VictoriaLogs does not show, so the next probe makes up for a lost row.
 type watermarker struct {
 	*Archiver
 	newest prometheus.Gauge
@@ -31,20 +37,13 @@ type watermarker struct {
 	mu      sync.Mutex
 	arrived []*stream.Message // guarded by mu
 
-	held      []*stream.Message // until their watermark is inserted
-	unsettled []writtenRun      // which a crash of VictoriaLogs can still lose
-	end       time.Time
-	announced bool
-}
-
-type writtenRun struct {
-	coverage.Run
-	at time.Time
+	held     []*stream.Message // until their watermark is inserted
+	reviewed time.Time
 }
 
 func newWatermarker(a *Archiver) *watermarker {
 	return &watermarker{Archiver: a, newest: promauto.With(a.options.Registerer).NewGauge(prometheus.GaugeOpts{
-		Name: "mintlog_archive_watermark_timestamp_seconds", Help: "When kube-apiserver received the newest probe that this archiver has signed into the archive; 0 before the first.",
+		Name: "mintlog_archive_watermark_timestamp_seconds", Help: "When kube-apiserver received the newest whole round of probes that is signed into the archive, as far as this archiver knows; 0 before the first.",
 	})}
 }
 
@@ -89,8 +88,7 @@ func (w *watermarker) run(ctx context.Context) {
 		w.mu.Lock()
 		w.held, w.arrived = append(w.held, w.arrived...), nil
 		w.mu.Unlock()
-		isDue := len(w.unsettled) > 0 && time.Since(w.unsettled[0].at) > w.options.Settle
-		if len(w.held) == 0 && !isDue {
+		if len(w.held) == 0 {
 			return nil
 		}
 		return w.advance(ctx)
@@ -102,76 +100,109 @@ func (w *watermarker) run(ctx context.Context) {
 	}
 }
 
-// advance signs the probes in hand into the archive, and again those whose watermark VictoriaLogs has lost.
+// advance records the probes in hand, and signs the periods that they extend.
 func (w *watermarker) advance(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	var runs []coverage.Run
-	oldest := time.Now()
+	var arrivals []coverage.Run
+	from := time.Now()
 	for _, m := range w.held {
 		_ = m.InProgress() // without it the probe comes twice
 		probe, _ := coverage.ProbeOf(&m.Event)
-		runs, oldest = append(runs, probe.Run(rowTime(&m.Event))), earliest(oldest, rowTime(&m.Event))
+		run := probe.Run(rowTime(&m.Event))
+		run.Until = earliest(run.Until, m.Stored.Add(maxClockLead).UTC().Truncate(time.Microsecond))
+		arrivals, from = append(arrivals, run), earliest(from, rowTime(&m.Event).Add(-watermarkLead))
 	}
-	for _, written := range w.unsettled {
-		runs = append(runs, written.Run)
-	}
-	heads, err := w.awaitEarlierEvents(ctx)
-	if err != nil {
+	if _, err := w.awaitEarlierEvents(ctx); err != nil {
 		return fmt.Errorf("wait for the events before a probe: %w", err)
 	}
-	public := w.options.Key.Public().(ed25519.PublicKey)
-	stored, err := w.options.Archive.probeRuns(ctx, oldest.Add(-watermarkLead), func(key ed25519.PublicKey) bool { return public.Equal(key) })
+	isReview := time.Since(w.reviewed) > reviewInterval
+	if isReview {
+		from = time.Time{}
+	}
+	// The stored runs continue the record after an upgrade, and after the loss of the stream.
+	stored, err := w.options.Archive.probeRuns(ctx, from, w.isOwnKey)
+	if isReview && (err == nil || ctx.Err() != nil) { // a review that times out must not hold up new probes
+		w.reviewed = time.Now()
+	}
 	if err != nil {
 		return err
 	}
-	written, err := w.insertNew(ctx, stored, runs, heads)
+	periods, err := w.chain.recordProbes(ctx, slices.Concat(stored, arrivals))
 	if err != nil {
+		return fmt.Errorf("record probes: %w", err)
+	}
+	if err := w.sign(ctx, periods, coverage.Periods(stored), from); err != nil {
 		return err
 	}
 	for _, m := range w.held {
 		_ = m.Ack() // without it the probe comes again, and adds nothing
 	}
-	hadProbes := len(w.held) > 0
 	w.held = nil
-	w.unsettled = slices.DeleteFunc(w.unsettled, func(r writtenRun) bool { return time.Since(r.at) > w.options.Settle })
-	for _, run := range written {
-		// What is written a second time is not checked again: VictoriaLogs may never take a row of that age.
-		if w.end = latest(w.end, run.Until); hadProbes {
-			w.unsettled = append(w.unsettled, writtenRun{run, time.Now()})
-		}
+	if end := coverage.NewWatermarks(periods, time.Time{}).End(); !end.IsZero() {
+		w.newest.Set(float64(end.Unix()))
 	}
-	if !w.end.IsZero() {
-		w.newest.Set(float64(w.end.Unix()))
-	}
-	return w.announce(ctx, coverage.NewWatermarks(slices.Concat(stored, written), time.Time{}).RequiredFrom)
+	return nil
 }
 
-// insertNew writes a watermark for each run that the arrivals begin or extend.
-func (w *watermarker) insertNew(ctx context.Context, stored, arrivals []coverage.Run, heads Heads) (written []coverage.Run, err error) {
-	var lines [][]byte
-	for _, run := range coverage.JoinRuns(slices.Concat(stored, arrivals)) {
-		if slices.ContainsFunc(stored, func(s coverage.Run) bool { return s.Contains(run) }) {
-			continue
+func (a *Archiver) isOwnKey(key ed25519.PublicKey) bool { return key.Equal(a.options.Key.Public()) }
+
+// recordProbes joins runs with the record, and returns all its periods. The batch also tells the projector which key signs them.
+func (c *chain) recordProbes(ctx context.Context, runs []coverage.Run) ([]coverage.Run, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for {
+		if err := c.follow(ctx); err != nil {
+			return nil, err
 		}
-		// It is filed where its news begin, so that the export of a period includes the proof of that period's end.
-		filed := run.From
-		for _, s := range stored {
-			if run.Contains(s) {
-				filed = latest(filed, s.Until)
+		recorded, _ := c.probes.Runs() // an unreadable record is replaced
+		joined := coverage.JoinRuns(append(recorded, runs...))
+		e := c.emptyEnvelope()
+		e.Probes, c.provenFrom = coverage.NewProbeRecord(joined, time.Now()), coverage.NewWatermarks(joined, time.Time{}).RequiredFrom
+		if err := c.publish(ctx, e, nil, nil); !errors.Is(err, stream.ErrConflict) {
+			return coverage.Periods(joined), err
+		}
+	}
+}
+
+// sign inserts the watermarks that the stored periods lack, which were read back to from.
+func (w *watermarker) sign(ctx context.Context, periods, stored []coverage.Run, from time.Time) error {
+	// Another replica may have recorded a later probe meanwhile, and a watermark must name the batches before that too.
+	heads, err := w.awaitEarlierEvents(ctx)
+	if err != nil {
+		return fmt.Errorf("wait for the events before a watermark: %w", err)
+	}
+	var lines [][]byte
+	bounds := w.bounds(ctx)
+	for _, p := range periods {
+		for _, filed := range filingTimes(p, stored) {
+			if !p.Until.Before(from) && bounds.takes(filed, time.Now()) {
+				lines = append(lines, marshal(watermark{p, newestBatches(heads)}.row(w.options.Archive.cluster, w.options.Key, filed)))
 			}
 		}
-		if filed.IsZero() {
-			filed = time.Now()
-		}
-		filed = latest(filed, run.Until.Add(-watermarkLead))
-		lines = append(lines, marshal(watermark{run, newestBatches(heads)}.row(w.options.Archive.cluster, w.options.Key, filed)))
-		written = append(written, run)
 	}
 	if len(lines) == 0 {
-		return nil, nil
+		return nil
 	}
-	return written, w.options.Archive.insert(ctx, compress(lines))
+	return w.options.Archive.insert(ctx, compress(lines))
+}
+
+// filingTimes returns the times of the rows that a period needs, given the stored periods in their order. A row is filed
+// where each newly covered time begins, so that an export has the proof of its end. Readers need one near the period's end.
+func filingTimes(period coverage.Run, stored []coverage.Run) (times []time.Time) {
+	parts := slices.DeleteFunc(slices.Clone(stored), func(s coverage.Run) bool { return !period.Contains(s) })
+	if len(parts) == 0 || !parts[0].From.Equal(period.From) {
+		times = append(times, period.From)
+	}
+	for _, part := range parts {
+		if len(times) > 0 || !part.Until.Equal(period.Until) {
+			times = append(times, earliest(part.Until, period.Until))
+		}
+	}
+	if len(times) > 0 && period.Until.Sub(times[len(times)-1]) > watermarkLead {
+		times = append(times, period.Until)
+	}
+	return times
 }
 
 // awaitEarlierEvents returns the newest seals, once VictoriaLogs shows every event that the stream has now.
@@ -213,23 +244,6 @@ func (w *watermarker) awaitBatch(ctx context.Context, sequence uint64) error {
 		}
 		sleep(ctx, watermarkPoll)
 	}
-	return err
-}
-
-// announce tells the projector that probes get through, and which key signs the watermarks. Every later batch repeats it.
-func (w *watermarker) announce(ctx context.Context, provenFrom time.Time) error {
-	if w.announced || provenFrom.IsZero() {
-		return nil
-	}
-	c := w.chain
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.provenFrom = provenFrom
-	err := c.follow(ctx)
-	if err == nil {
-		err = c.publish(ctx, c.emptyEnvelope(), nil, nil)
-	}
-	w.announced = err == nil
 	return err
 }
 

@@ -26,6 +26,8 @@ first, and prints the replay command that may recover them. An unattributed
 change inside an open gap has the finding Gap. If the events cannot be
 recovered, accept the loss with "mintlog gaps accept".
 
+A period whose probes are overdue has the source archive:probes.
+
 It reads the mintlog-seals ConfigMap with your own permissions. A new gap appears
 there within 30 seconds. With -o json it prints one object per line.`,
 		Example: `  mintlog gaps
@@ -98,7 +100,11 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 	if err := printable.WriteTable(out, rows); err != nil {
 		return err
 	}
-	_, err := io.WriteString(out, remedy(list))
+	advice := remedy(slices.DeleteFunc(slices.Clone(list), coverage.IsHole))
+	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsHole) {
+		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor, or search that time with mintlog who --log.\n"
+	}
+	_, err := io.WriteString(out, advice)
 	return err
 }
 

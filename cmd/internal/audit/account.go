@@ -24,6 +24,7 @@ type Account struct {
 	Conflict                     bool // several users' requests match the newest operation
 	OutOfBand                    bool
 	Writers                      []attribution.Actor
+	WrittenAt                    time.Time // of the newest write by one of the Writers; zero if unknown
 	NotApplied                   bool
 	Waiting                      string // why the application has not applied it, if it says
 	EngineSilent                 bool   // the application does not report whether it has applied a password

@@ -61,12 +61,21 @@ type Coverage struct {
 	// Only an archive has these.
 	End                time.Time      // the watermark, after which events may be in transit; zero if it is overdue or there is none
 	Unproven           bool           // no probe has passed since the upgrade
+	Unprobed           []string       // the addresses of the kube-apiservers that probes do not reach
+	Deadline           time.Duration  // of attribution
 	Newest             time.Time      // of its rows; zero if unknown
 	BeforeInstallation *coverage.Span // the missing span that ends where mintlog was installed, if any
 }
 
-// EndNote says where an answer about the time before until ends, or that nothing proves it. It may be empty.
+// EndNote says where an answer about the time before until ends, and what the probes do not prove. It may be empty.
 func (c Coverage) EndNote(until, now time.Time) string {
+	if len(c.Unprobed) == 0 {
+		return c.describeEnd(until, now)
+	}
+	return strings.TrimSpace(c.describeEnd(until, now) + " " + coverage.UnreachedNote(c.Unprobed))
+}
+
+func (c Coverage) describeEnd(until, now time.Time) string {
 	asksBeyondEnd := until.IsZero() || until.After(c.End)
 	switch {
 	case c.Unproven:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -78,5 +79,5 @@ func (f *ClusterFlags) ReadGaps(ctx context.Context) ([]gap.Gap, error) {
 	if !record.HasGaps {
 		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", seals.ConfigMapName)
 	}
-	return record.Gaps, nil
+	return record.Probing.WithHoles(record.Gaps, time.Now()), nil
 }

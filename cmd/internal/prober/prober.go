@@ -2,8 +2,10 @@
 package prober
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net"
 	"slices"
@@ -24,16 +26,14 @@ const (
 	probeTimeout = 2 * time.Second
 	// early is how much sooner a round may be sent, so that it need not wait for another call.
 	early = 2500 * time.Millisecond
-	// longestPause is how long the numbers of a series continue without a probe, as during a restart. After a longer pause
-	// a new series begins, and the pause is not covered.
-	longestPause = 5 * time.Minute
 )
 
 // A Prober is the coverage.Prober of a cluster.
 type Prober struct {
 	Config    *rest.Config
 	Namespace string        // mintlog's own
-	Interval  time.Duration // between two rounds
+	Deadline  time.Duration // of attribution
+	Log       *slog.Logger
 	// Addresses are the host:port of each kube-apiserver. If there are none, those of the kubernetes Service are used.
 	Addresses []string
 
@@ -44,24 +44,26 @@ type Prober struct {
 func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew bool) error {
 	now := time.Now()
 	p.recall(state)
-	state.Interval = p.Interval
-	pause := now.Sub(state.SentAt).Abs()
-	if pause > longestPause { // the series is stored before it is used, so that replicas agree on it
-		state.Series, state.Sent, state.Unanswered, state.SentAt = now.Unix(), 0, 0, now.UTC().Truncate(time.Second)
+	state.Interval, state.Deadline = coverage.ProbeInterval(p.Deadline), p.Deadline
+	second := now.UTC().Truncate(time.Second)
+	state.CopiedFrom = cmp.Or(state.CopiedFrom, second)
+	if state.Series == 0 { // the series is stored before it is used, so that replicas agree on it
+		state.Series, state.Sent, state.Unanswered, state.SentAt = now.Unix(), 0, 0, second
 		if isNew {
-			state.RequiredFrom = state.SentAt
+			state.RequiredFrom = second
 		}
 		return nil
 	}
-	if state.Sent > 0 && pause < p.Interval-early {
+	if state.Sent > 0 && now.Sub(state.SentAt).Abs() < state.Interval-early {
 		return nil
 	}
-	return p.sendRound(ctx, state, p.servers(ctx), now)
+	return p.Finish(ctx, state)
 }
 
 // sendRound probes each address that responds. The round ends with Config's server, which is the likeliest to.
 func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
-	before := state.Sent
+	before, failing := state.Sent, state.UnansweredSince
+	state.UnansweredSince = map[string]time.Time{}
 	for _, address := range append(slices.Clone(addresses), "") {
 		probe := coverage.Probe{
 			Series: state.Series, Number: state.Sent + state.Unanswered + 1, Unanswered: state.Unanswered,
@@ -69,6 +71,13 @@ func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, address
 		}
 		if err = p.send(ctx, address, probe); err != nil {
 			state.Unanswered++
+			if address == "" {
+				break
+			}
+			if failing[address].IsZero() {
+				p.Log.Warn("a kube-apiserver does not answer probes, so nothing shows that its audit log is read", "address", address, "error", err)
+			}
+			state.UnansweredSince[address] = cmp.Or(failing[address], now.UTC().Truncate(time.Second))
 			continue
 		}
 		state.Sent, state.Unanswered, state.SentAt = probe.Number, 0, now.UTC().Truncate(time.Second)
@@ -122,29 +131,34 @@ func (p *Prober) client(address string) (rest.Interface, error) {
 }
 
 // servers returns the addresses to probe besides Config's: none if there is one kube-apiserver, or they cannot be read.
-func (p *Prober) servers(ctx context.Context) (addresses []string) {
+func (p *Prober) servers(ctx context.Context) (addresses []string, err error) {
 	if len(p.Addresses) > 0 {
-		return p.Addresses
+		return p.Addresses, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	client, err := discoveryclient.NewForConfig(p.Config)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	slice, err := client.EndpointSlices(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
 	if err != nil || len(slice.Endpoints) < 2 || len(slice.Ports) == 0 || slice.Ports[0].Port == nil {
-		return nil
+		return nil, err
 	}
 	for _, endpoint := range slice.Endpoints { // each has at least one address
 		addresses = append(addresses, net.JoinHostPort(endpoint.Addresses[0], strconv.Itoa(int(*slice.Ports[0].Port))))
 	}
-	return addresses
+	return addresses, nil
 }
 
 func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	p.recall(state)
-	return p.sendRound(ctx, state, p.servers(ctx), time.Now())
+	now := time.Now()
+	addresses, err := p.servers(ctx)
+	if state.Addresses = max(len(addresses), 1); apierrors.IsForbidden(err) {
+		state.Addresses = 0
+	}
+	return p.sendRound(ctx, state, addresses, now)
 }
 
 // recall adds the probes that this process has sent and could not record.

@@ -1,9 +1,11 @@
 package prober
 
 import (
+	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -55,7 +57,7 @@ func TestProbeTimeouts(t *testing.T) {
 			}
 			now, isFaulty = began.Add(time.Duration(round+1)*time.Minute), round > 0 && round < rounds-1
 			mu.Unlock()
-			restarted := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog"}
+			restarted := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog", Log: slog.New(slog.DiscardHandler)}
 			_ = restarted.sendRound(t.Context(), &state, []string{address}, now) // it fails if the last probe times out
 		}
 		require.Equal(t, haveLost, len(coverage.JoinRuns(arrived)) > 1, "seed %d", seed)
@@ -76,11 +78,11 @@ func TestProbeNumbers(t *testing.T) {
 		w.WriteHeader(http.StatusGatewayTimeout)
 	}))
 	defer server.Close()
-	p := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog", Interval: time.Minute}
+	p := &Prober{Config: &rest.Config{Host: server.URL, QPS: -1}, Namespace: "mintlog", Deadline: time.Minute}
 
 	t.Run("are not repeated after a failed update of the ConfigMap", func(t *testing.T) {
 		for range 2 {
-			stored := coverage.Probing{Series: 1, Sent: 7, SentAt: time.Now().Add(-p.Interval)}
+			stored := coverage.Probing{Series: 1, Sent: 7, SentAt: time.Now().Add(-time.Minute)}
 			require.Error(t, p.Advance(t.Context(), &stored, false))
 		}
 		mu.Lock()
@@ -91,9 +93,39 @@ func TestProbeNumbers(t *testing.T) {
 		}, sent)
 	})
 
-	t.Run("begin again after a long pause", func(t *testing.T) {
-		state := coverage.Probing{Series: 2, Sent: 7, Unanswered: 3, SentAt: time.Now().Add(-longestPause - time.Second)}
-		require.NoError(t, p.Advance(t.Context(), &state, false))
-		require.Equal(t, coverage.Probing{Series: state.SentAt.Unix(), SentAt: state.SentAt, Interval: p.Interval}, state)
+	t.Run("continue after a long pause", func(t *testing.T) {
+		state := coverage.Probing{Series: 2, Sent: 7, Unanswered: 3, SentAt: time.Now().Add(-24 * time.Hour)}
+		require.Error(t, p.Advance(t.Context(), &state, false))
+		mu.Lock()
+		defer mu.Unlock()
+		require.Equal(t, coverage.Probe{Series: 2, Number: 11, Unanswered: 3, Opens: true, Closes: true}.AuditID(), sent[len(sent)-1])
+	})
+}
+
+func TestUnprobedServers(t *testing.T) {
+	answering := func(code int) string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }))
+		t.Cleanup(server.Close)
+		return server.Listener.Addr().String()
+	}
+	healthy, failing := answering(http.StatusForbidden), answering(http.StatusGatewayTimeout)
+	var log strings.Builder
+	p := &Prober{Config: &rest.Config{Host: "http://" + healthy, QPS: -1}, Namespace: "mintlog", Log: slog.New(slog.NewTextHandler(&log, nil))}
+	state := coverage.Probing{Series: 1, Addresses: 3}
+
+	t.Run("cannot be listed", func(t *testing.T) {
+		require.NoError(t, p.Finish(t.Context(), &state))
+		require.Zero(t, state.Addresses)
+	})
+	t.Run("are named until they are gone", func(t *testing.T) {
+		p.Addresses = []string{failing, healthy}
+		require.NoError(t, p.sendRound(t.Context(), &state, p.Addresses, time.Now().Add(-time.Hour)))
+		require.NoError(t, p.Finish(t.Context(), &state))
+		require.Equal(t, 2, state.Addresses)
+		require.Equal(t, []string{failing}, state.Unreached())
+		require.Equal(t, 1, strings.Count(log.String(), "address="+failing))
+		p.Addresses = []string{healthy}
+		require.NoError(t, p.Finish(t.Context(), &state))
+		require.Empty(t, state.Unreached())
 	})
 }

@@ -75,7 +75,7 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 		return nil, err
 	}
 	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
-	probes := &prober.Prober{Config: c.Config, Namespace: house.namespace, Interval: coverage.ProbeInterval(deadline), Addresses: f.probed}
+	probes := &prober.Prober{Config: c.Config, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed}
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
 		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes),

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -24,6 +25,7 @@ import (
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -178,18 +180,53 @@ func TestWatermark(t *testing.T) {
 		eventually(t, verify, "The end of the export is unproven", true)
 	})
 
+	var silenced time.Time
 	t.Run("the log of one kube-apiserver is not read", func(t *testing.T) {
 		require.NoError(t, server.Stop())
+		silenced = time.Now()
 		arguments := slices.DeleteFunc(append(c.AllArguments(), shortDeadline), func(argument string) bool { return argument == "--audit-log="+c.AuditLog(1) })
 		server, err = c.Run(t.Context(), "half-deaf", c.Binary(), append(arguments, c.ProbeArguments()...)...)
 		require.NoError(t, err)
 		eventually(t, "who --strict --by nobody "+shortDeadline, "to now: no newer probe has got through", false)
 	})
 
-	t.Run("late probes restore coverage", func(t *testing.T) {
+	t.Run("late probes cover their time, and a lost one is the same gap everywhere", func(t *testing.T) {
+		eventually(t, "gaps", "archive:probes", true)
 		require.NoError(t, server.Stop())
+		hideLastProbe(t, c.AuditLog(1))
 		_, err := c.RunAll(t.Context(), shortDeadline)
 		require.NoError(t, err)
-		eventually(t, "who --strict --by nobody "+shortDeadline, "Nothing between", true)
+		var lost struct {
+			ID string
+			gap.Gap
+		}
+		wait.For(t, func() error {
+			out, err := mintlog("gaps -o json")
+			if err = errors.Join(err, json.Unmarshal([]byte(out), &lost)); err == nil && (lost.Until.IsZero() || lost.From.Before(silenced)) {
+				err = fmt.Errorf("the late probes have not arrived: %s", out)
+			}
+			return err
+		})
+		who, from := "who --strict --by nobody "+shortDeadline, lost.From.Format(time.RFC3339)
+		eventually(t, who+" --since "+installed+" --until "+from, "Nothing between", true)
+		eventually(t, who+" --allow-accepted", coverage.OfGap(lost.Gap).String(), false)
+		out, _ := mintlog("doctor") // its other checks do not matter here
+		assert.Contains(t, out, "archive:probes from "+from)
+
+		eventually(t, "gaps accept --reason=tested "+lost.ID, "Accepted", true)
+		eventually(t, who, "Not covered: "+from, false)
+		eventually(t, who+" --allow-accepted", "Not covered: "+from, true)
+		eventually(t, "verify --strict", "accepted gap in archive:probes", true)
 	})
+}
+
+// hideLastProbe changes the audit ID of the last probe in a log.
+func hideLastProbe(t *testing.T, log string) {
+	text, err := os.ReadFile(log)
+	require.NoError(t, err)
+	file, err := os.OpenFile(log, os.O_WRONLY, 0)
+	require.NoError(t, err)
+	defer file.Close()
+	_, err = file.WriteAt([]byte(`"auditID":"another`), int64(bytes.LastIndex(text, []byte(`"auditID":"mintlog-probe-`))))
+	require.NoError(t, err)
 }

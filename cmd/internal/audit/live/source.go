@@ -73,6 +73,7 @@ func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (kn
 func (s *Source) coverageOf(known coverage.Archive, from time.Time) audit.Coverage {
 	c := audit.Coverage{Coverage: known.Coverage(from, time.Time{}), Newest: known.Newest}
 	_, c.End = known.Unprobed()
+	c.Unprobed, c.Deadline = s.Record.Probing.Unreached(), s.Record.Probing.DeadlineOr(s.Deadline)
 	c.Unproven = s.Record.HasGaps && known.Watermarks.RequiredFrom.IsZero()
 	if start := known.Start(); start.Cause == coverage.BeforeArchive && !known.Installed.IsZero() {
 		c.BeforeInstallation = &start

@@ -93,6 +93,9 @@ func accountOf(c *v1alpha1.Credential) *audit.Account {
 	for _, w := range status.Writers {
 		a.Writers = append(a.Writers, attribution.Actor{User: cmp.Or(w.ImpersonatedBy, w.By), ActingAs: w.By})
 	}
+	if len(status.Writers) > 0 && len(status.DirectWrites) > 0 {
+		a.WrittenAt = status.DirectWrites[0].At.Time
+	}
 	return a
 }
 

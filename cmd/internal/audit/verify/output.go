@@ -60,6 +60,9 @@ func Print(out io.Writer, r *historyverify.Report) error {
 	case !r.Until.IsZero():
 		fmt.Fprintf(out, "The check ends at %s. Later events may still be in transit.\n", cli.UTC(r.Until))
 	}
+	if len(r.Unprobed) > 0 {
+		fmt.Fprintln(out, coverage.UnreachedNote(r.Unprobed))
+	}
 	for _, rows := range [][][]string{differenceRows(r), historyRows(r)} {
 		if len(rows) == 1 {
 			continue

@@ -27,6 +27,7 @@ type Options struct {
 	Credential, Secret, Namespace, By, Token string
 	Logs, Operations, OwnUsers               []string
 	Denied, KMS, Follow, Strict              bool
+	AllowAccepted                            bool
 	Limit, MaxRows                           int
 	Deadline                                 time.Duration
 	Output                                   string
@@ -121,6 +122,7 @@ func (f *Options) bind(flags *pflag.FlagSet, cluster audit.Cluster) {
 		instead = " instead of VictoriaLogs"
 		cluster.Bind(flags)
 		flags.BoolVarP(&f.Follow, "follow", "f", false, "print changes oldest first, and keep printing new ones until interrupted")
+		flags.BoolVar(&f.AllowAccepted, "allow-accepted", false, "with --strict, still print accepted losses, but do not exit 1 for them")
 		f.bindDeprecated(flags)
 	}
 	logfile.BindCluster(flags)
@@ -172,6 +174,7 @@ func (f *Options) parse(names []string) error {
 	return errors.Join(
 		cli.Unless(!f.KMS || f.Credential == "" && f.Secret == "", "--kms cannot be combined with a credential or Secret name"),
 		cli.Unless(!audit.IsPattern(f.Secret) || len(f.Logs) > 0, "a pattern of Secrets requires --log"),
+		cli.Unless(f.Strict || !f.AllowAccepted, "--allow-accepted requires --strict"),
 		cli.Unless(f.Limit >= 0, "--limit must not be negative"),
 		cli.Unless(f.MaxRows >= 0, "--max-rows must not be negative"),
 		cli.Unless(f.MaxRows == 0 || f.Secret != "", "--max-rows requires secret/NAME"),

@@ -13,19 +13,58 @@ import (
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // survey finds what the source cannot speak for.
 func (s *Search) survey(ctx context.Context, q change.Query) error {
 	covered, err := s.Source.Coverage(ctx, q, s.Now)
-	if err == nil {
-		s.setCoverage(covered)
+	if err != nil {
+		return err
+	}
+	s.setCoverage(covered)
+	for _, a := range s.accounts.listed {
+		if err := s.requireDirectWrite(ctx, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// requireDirectWrite excludes the time in which an out-of-band password was written, unless the source has such a write.
+func (s *Search) requireDirectWrite(ctx context.Context, a *audit.Account) error {
+	if !a.OutOfBand || len(a.Entries) == 0 {
+		return nil
+	}
+	newest := a.Entries[0]
+	span := coverage.Span{
+		Cause: coverage.MissingChange, From: newest.At, Remedy: "Run mintlog doctor, and mint a new password.",
+		Detail: fmt.Sprintf("the password of %s/%s was not set by mintlog, and the archive lacks that write", a.Namespace, a.Name),
+	}
+	if !a.WrittenAt.IsZero() {
+		if _, isReported := s.coverage.Explain(a.WrittenAt, a.WrittenAt); isReported || coverage.InTransit(a.WrittenAt, s.coverage.End) {
+			return nil
+		}
+		span.From, span.Until = a.WrittenAt.Add(-ledger.RequestLimit), a.WrittenAt
+	}
+	q, o := change.Query{Namespace: a.Namespace, Credential: a.Name}, attribution.JoinOptions{Now: s.Now, Deadline: s.Deadline}
+	if !newest.Skewed {
+		q.Start = newest.At.Add(-Margin)
+	}
+	isArchived := false
+	err := s.Source.Changes(ctx, q, s.identities(), o, func(c *attribution.Change) error {
+		isArchived = isArchived || newest.MayBeOverwrittenBy(&c.Event, c.Class)
+		return nil
+	})
+	if !isArchived {
+		s.coverage.Exclude(span)
 	}
 	return err
 }
 
 func (s *Search) setCoverage(covered audit.Coverage) {
-	s.coverage, s.archiveStart = covered, time.Time{}
+	s.coverage, s.archiveStart, s.Deadline = covered, time.Time{}, cmp.Or(covered.Deadline, s.Deadline)
 	if start := covered.BeforeInstallation; start != nil && !s.Flags.Changed("since") && s.Until == "" {
 		s.archiveStart = start.Until // nobody has asked about the time before the installation
 		s.coverage.Missing = slices.DeleteFunc(s.coverage.Missing, func(span coverage.Span) bool { return span == *start })
@@ -83,7 +122,8 @@ func (s *Search) coverageOf(from, until time.Time) coverage.Coverage {
 
 // noteKey identifies a span whose bounds move with the range. Gaps with the same description differ in their end.
 func noteKey(span coverage.Span) string {
-	if span.Cause == coverage.OpenGap || span.Cause == coverage.AcceptedGap || span.Cause == coverage.RemovedRows {
+	switch span.Cause {
+	case coverage.OpenGap, coverage.AcceptedGap, coverage.RemovedRows, coverage.NoProbe:
 		return fmt.Sprint(span.Cause, span.Detail, span.Until)
 	}
 	return fmt.Sprint(span.Cause, span.Detail)
@@ -104,7 +144,8 @@ func (s *Search) report(c coverage.Coverage) {
 }
 
 func (s *Search) enforceStrict(c coverage.Coverage) error {
-	return cli.Unless(!s.Strict || c.Complete(), "--strict: a part of the time range is not covered")
+	fails := func(span coverage.Span) bool { return !s.AllowAccepted || span.Cause != coverage.AcceptedGap }
+	return cli.Unless(!s.Strict || !slices.ContainsFunc(c.Missing, fails), "--strict: a part of the time range is not covered")
 }
 
 // nothing is the message for an empty result.

@@ -50,10 +50,7 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 		case err != nil:
 			s.Warn("The query failed and will be retried: %s", cli.ErrorText(err))
 		default:
-			news := s.unreported(s.coverageOf(q.Start, q.End))
-			// A change that has not arrived yet is what --follow waits for.
-			news.Missing = slices.DeleteFunc(news.Missing, func(span coverage.Span) bool { return span.Cause == coverage.Behind })
-			s.report(news)
+			s.reportNews(s.coverageOf(q.Start, q.End))
 			if err := s.printNew(changes, printed); err != nil {
 				return err
 			}
@@ -70,6 +67,23 @@ func (s *Search) followChanges(ctx context.Context, q change.Query) error {
 		s.Now = time.Now()
 		s.readSeals(ctx)
 	}
+}
+
+// reportNews reports the spans that are new. An outage of the probes is new again once the previous one has ended.
+func (s *Search) reportNews(c coverage.Coverage) {
+	outage := ""
+	for _, span := range c.Missing {
+		if span.Cause == coverage.NoProbe && span.Until.IsZero() {
+			outage = noteKey(span)
+		}
+	}
+	if outage == "" {
+		delete(s.warned, s.outage)
+	}
+	s.outage, c = outage, s.unreported(c)
+	// A change that has not arrived yet is what --follow waits for.
+	c.Missing = slices.DeleteFunc(c.Missing, func(span coverage.Span) bool { return span.Cause == coverage.Behind })
+	s.report(c)
 }
 
 // printNew prints the changes that are settled and not yet in printed.

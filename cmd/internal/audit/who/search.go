@@ -43,6 +43,7 @@ type Search struct {
 	lines  []line          // of the table, which is printed at the end
 	newest map[string]*Row // by namespace: the newest request that set a password, unless it is unsigned
 	warned map[string]bool
+	outage string // the key in warned of the probes' current outage
 }
 
 // errEnough ends a listing early.

@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+)
+
+func TestServerThatLogsNoMints(t *testing.T) {
+	commit, a := auditlog.Commit(auditlog.Mint(now, 0), time.Millisecond), arrival{asked: true}
+	a.see(commit.AuditID, now, func() ([]event.Event, error) { return []event.Event{commit}, nil })
+	assert.Equal(t, Fail, eventFacts{}.judgeArrival("the archive", a, "", "").Verdict)
+}
+
+func TestEventsThatAwaitRedelivery(t *testing.T) {
+	for readers, want := range []Verdict{Warn, OK} {
+		state := []stream.ConsumerState{{Name: stream.ProjectorEvents, Unsettled: 3, Readers: readers}}
+		assert.Equal(t, want, judgeStream(streamFacts{before: state, after: state})[0].Verdict)
+	}
+}
+
+func TestDeletedSecretOfARunningPod(t *testing.T) {
+	empty := httptest.NewServer(http.NotFoundHandler())
+	defer empty.Close()
+	d, err := New(Options{Config: &rest.Config{Host: empty.URL}})
+	require.NoError(t, err)
+	secret := &corev1.SecretVolumeSource{SecretName: "mintlog-stream-mint"}
+	pods := []corev1.Pod{{
+		Spec: corev1.PodSpec{Volumes: []corev1.Volume{{}, {VolumeSource: corev1.VolumeSource{Secret: secret}}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning},
+	}}
+	expect(t, d.checkMountedSecrets(t.Context(), pods), Warn, secret.SecretName)
+	secret.Optional = new(true)
+	assert.Empty(t, d.checkMountedSecrets(t.Context(), pods))
+}
