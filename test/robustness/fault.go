@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"syscall"
@@ -18,10 +19,11 @@ import (
 
 // Kinds of faults.
 const (
-	kill   = "kill"      // SIGKILL, and a start after a while
-	hang   = "hang"      // SIGSTOP, and SIGCONT after a while
-	fill   = "disk full" // under what one of disks is for
-	rotate = "rotate"    // an audit log, several times
+	kill   = "kill"                    // SIGKILL, and a start after a while
+	hang   = "hang"                    // SIGSTOP, and SIGCONT after a while
+	crash  = "crash with VictoriaLogs" // all replicas at once
+	fill   = "disk full"               // under what one of disks is for
+	rotate = "rotate"                  // an audit log, several times
 
 	restore = "restore" // the account Secret of the first account, from a copy that is so old
 	empty   = "empty"   // VictoriaLogs
@@ -88,9 +90,11 @@ func (h *house) since(t time.Time) (faults []Suffered) {
 func (h *house) do(ctx context.Context, f *Suffered) error {
 	switch f.Kind {
 	case kill:
-		return h.restart(ctx, f.Of, f.For)
+		return h.restart(ctx, h.replica(f.Of, f.Replica), f.For)
+	case crash:
+		return h.whileDown(ctx, []string{victoriaLogs, f.Of}, func() error { time.Sleep(f.For); return nil })
 	case hang:
-		return h.whilePaused(f.Of, func() error { time.Sleep(f.For); return nil })
+		return h.whilePaused(h.replica(f.Of, f.Replica), func() error { time.Sleep(f.For); return nil })
 	case fill:
 		err := h.fill(f.Of, f.For)
 		if f.Of == "stream" && err == nil { // JetStream serves no more until its probe has it started again
@@ -119,7 +123,11 @@ func (h *house) do(ctx context.Context, f *Suffered) error {
 	case forge:
 		return h.forge(ctx, f.Credential)
 	case rekey:
-		return h.restart(ctx, f.Of, f.For, h.newKey)
+		err := h.restart(ctx, f.Of, f.For, h.newKey)
+		for _, other := range h.replicas(f.Of)[1:] { // a rolling update
+			err = errors.Join(err, h.restart(ctx, other, f.For))
+		}
+		return err
 	case reinstall:
 		return h.reinstall(ctx)
 	case lose:

@@ -28,6 +28,8 @@ func TestNoTrafficAndNoFaultMakesAHistoryLie(t *testing.T) {
 	h, err := open(t.Context())
 	require.NoError(t, err)
 	found := newTable()
+	require.NoError(t, h.addReplicas(t.Context()))
+	require.NoError(t, h.archivePast(t.Context()))
 	err = h.runAll(t.Context(), options{length: 2 * time.Second, total: time.Minute, runs: 6, together: 3, patience: 4 * time.Minute}, found)
 	if !assert.NoError(t, err) || !assert.NoError(t, found.failure()) {
 		t.Log("the servers' logs are kept in", h.KeepLogs())

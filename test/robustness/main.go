@@ -27,6 +27,7 @@ func main() {
 	o := options{patience: 4 * time.Minute}
 	flag.DurationVar(&o.length, "length", 2*time.Second, "how long each run asks and breaks")
 	flag.DurationVar(&o.total, "for", 5*time.Minute, "how long new runs begin")
+	flag.DurationVar(&o.pause, "pause", 6*time.Minute, "how long all of mintlog is down after the runs that lose nothing")
 	flag.IntVar(&o.runs, "runs", 0, "how many runs there are at most; 0: as many as there is time for")
 	flag.IntVar(&o.together, "together", 4, "how many runs there are at a time")
 	flag.Uint64Var(&o.seed, "seed", 0, "the seed of the one run there is; 0: each run has another")
@@ -47,7 +48,7 @@ func main() {
 
 // options are what the command line says.
 type options struct {
-	length, total time.Duration
+	length, total, pause time.Duration
 	// patience is how long after a run everything may take to stand where it belongs: a request of which the log has the
 	// reception alone waits 71 s, and two minutes if the projector is killed that holds it.
 	patience time.Duration
@@ -55,10 +56,14 @@ type options struct {
 	together int
 	mutants  bool
 	seed     uint64
-	fault    *regexp.Regexp // nil selects every seed
+	fault    *regexp.Regexp         // nil selects every seed
+	wants    func(seed uint64) bool // nil selects every seed
 }
 
 func (o options) selects(seed uint64) bool {
+	if o.wants != nil {
+		return o.wants(seed)
+	}
 	return o.fault == nil || slices.ContainsFunc(draw(seed, o.length).Faults, func(f Fault) bool { return o.fault.MatchString(f.String()) })
 }
 
@@ -101,7 +106,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	t := newTable()
-	err = errors.Join(h.runAll(ctx, o, t), h.last(ctx, t))
+	err = errors.Join(h.runSeries(ctx, o, t), h.last(ctx, t))
 	fmt.Print(t)
 	if failed := t.failure(); err == nil && failed != nil {
 		err = fmt.Errorf("%w; the servers' logs are kept in %s", failed, h.KeepLogs())

@@ -194,7 +194,7 @@ func (h *house) loseAndReplay(ctx context.Context, f *Suffered) error {
 	h.streamChange.Lock()
 	defer h.streamChange.Unlock()
 	var deleted time.Time
-	if err := h.whilePaused("project", func() error {
+	if err := h.whileAllPaused("project", func() error {
 		pause(ctx, f.For)
 		return retry(ctx, func(ctx context.Context) error {
 			return h.withJetStream(func(js jetstream.JetStream) error {

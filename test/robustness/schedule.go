@@ -69,10 +69,11 @@ var callers = append([]Caller{{Person: sandbox.Ivan}, {Person: sandbox.Olga}}, s
 
 // A Fault is done to a process, or to what it writes to.
 type Fault struct {
-	At   time.Duration
-	Kind string
-	Of   string
-	For  time.Duration
+	At      time.Duration
+	Kind    string
+	Of      string
+	For     time.Duration
+	Replica int // that is killed or paused
 }
 
 func (f Fault) String() string { return f.Kind + " " + f.Of }
@@ -83,7 +84,7 @@ func (f Fault) server() int { return int(f.Of[len(f.Of)-1] - '0') }
 // victims are the processes, each as often as its turn shall come: those that take seconds to start are rare.
 var victims = func() (all []string) {
 	for name, times := range map[string]int{
-		"mint": 4, "project": 4, "ingest": 4, "archive": 3, "accounts": 2, "nats-server": 3, "victoria-logs": 2, "etcd": 2,
+		"mint": 4, "project": 4, "ingest": 4, "archive": 3, "accounts": 2, "streams": 1, "nats-server": 3, "victoria-logs": 2, "etcd": 2,
 		"kube-apiserver-0": 1, "kube-apiserver-1": 1, "kube-controller-manager": 1,
 	} {
 		all = append(all, slices.Repeat([]string{name}, times)...)
@@ -143,7 +144,7 @@ func (d *drawer) request(at time.Duration) {
 }
 
 func (d *drawer) fault(at time.Duration) {
-	f := Fault{At: at, Kind: kill, Of: pick(d.Rand, victims), For: d.upTo(800 * time.Millisecond)}
+	f := Fault{At: at, Kind: kill, Of: pick(d.Rand, victims), For: d.upTo(800 * time.Millisecond), Replica: d.IntN(2)}
 	switch n := d.IntN(1000); {
 	case n < 400:
 		f.Kind = hang
@@ -175,6 +176,12 @@ func (d *drawer) fault(at time.Duration) {
 		f.Kind, f.Of, f.For = silence, apiserver(d.IntN(2)), 0
 	case n < 830: // it excuses what other runs send through that server
 		f.Kind, f.Of, f.For = changePolicy, apiserver(d.IntN(2)), 0
+	case n < 860:
+		f.Kind, f.Of = crash, "archive"
+	}
+	if isLossless(d.Seed) && f.canLose() {
+		d.fault(at)
+		return
 	}
 	d.Faults = append(d.Faults, f)
 }

@@ -16,9 +16,6 @@ import (
 
 // runAll plays some runs at a time, and holds each against what is to be seen when it has settled, while others play.
 func (h *house) runAll(ctx context.Context, o options, t *table) error {
-	if err := h.archivePast(ctx); err != nil {
-		return err
-	}
 	var audits, settling sync.WaitGroup
 	auditing, stop := context.WithCancel(ctx)
 	defer func() { settling.Wait(); stop(); audits.Wait() }()

@@ -60,11 +60,7 @@ func (h *house) reinstall(ctx context.Context) error {
 		}
 		return errors.Join(err, h.newKey())
 	}
-	for _, name := range []string{"nats-server", "streams", "ingest", "archive", "project", "accounts", "mint"} { // in the order of starting
-		whileDown := step
-		step = func() error { return h.restart(ctx, name, 0, whileDown) }
-	}
-	return step()
+	return h.whileDown(ctx, components, step)
 }
 
 // forge inserts two unsigned copies of a successful request's row: one denied, and one by another user.

@@ -27,7 +27,7 @@ func (h *house) silenceIngest(ctx context.Context, f *Suffered) error {
 	if err := os.WriteFile(wrong, nil, 0o600); err != nil {
 		return err
 	}
-	return h.whileMisconfigured(ctx, "ingest", "--audit-log=", h.AuditLog(f.server()), wrong, func() error {
+	return h.whileMisconfigured(ctx, h.replica("ingest", f.server()), "--audit-log=", h.AuditLog(f.server()), wrong, func() error {
 		unread, err := h.mintBetweenProbes(ctx, f)
 		if err != nil {
 			return err
