@@ -73,6 +73,9 @@ func (b *bencher) withEmptyRun(ctx context.Context, name string, external bool, 
 		return err
 	}
 	defer r.logs.Kill()
+	if _, err := probedSince(r.key, r.begin).insert(r.logs.URL); err != nil {
+		return err
+	}
 	if external {
 		server, err := b.startNATS(ctx, name+"-nats")
 		if err != nil {

@@ -88,6 +88,7 @@ var scenarios = []scenario{
 	{"verify", "events archived, and checked with the histories of their accounts", (*bencher).verify},
 	{"changes", "archiving -events events, with and without change rows", (*bencher).changes},
 	{"archive", "a restart of the archiver on -archived events, the backfill of their change rows, verify and a query", (*bencher).largeArchive},
+	{"year", "who and verify after a year with 1,000 accounts, and on the watermarks that 0.5.0 stored", (*bencher).year},
 	{"kms", "1,000 KMSSecrets in sync with a KMS", (*bencher).kms},
 	{"flood", "one tenant's flood of requests that time out, while another tenant mints", (*bencher).flood},
 	{"strict", "a mint that waits for the audit log", (*bencher).strict},

@@ -55,6 +55,9 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	}
 	archived := archive.New(logs.URL, archive.DefaultCluster, nil)
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	if _, err := probedSince(key, begin).insert(logs.URL); err != nil {
+		return nil, err
+	}
 	var rate float64
 	used := cpu()
 	if rate, err = archiveAll(ctx, archived, s, key, events); err != nil {

@@ -176,6 +176,9 @@ func fillArchive(ctx context.Context, server string) error {
 			records = nil
 		}
 	}
+	if _, err := probedSince(whoKey, begin).insert(server); err != nil {
+		return err
+	}
 	defer victorialogs.Flush(must{}, server)
 	return archive.New(server, archive.DefaultCluster, nil).Import(ctx, whoKey, mints...)
 }
