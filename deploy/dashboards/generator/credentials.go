@@ -68,7 +68,7 @@ func credentials() *dashboard.DashboardBuilder {
 		WithPanel(who()).
 		WithRow(row("Operations in all namespaces")).
 		WithPanel(curve("Operations by outcome", "Mint and revoke requests by response code. 409: a concurrent operation or a failed precondition. 503: check the history before retrying.", "short", 12,
-			query(`sum by (operation, code) (increase(mintlog_operations_total[$__rate_interval]))`, "{{operation}} {{code}}"))).
+			query(`round(sum by (operation, code) (increase(mintlog_operations_total[$__rate_interval]))) > 0`, "{{operation}} {{code}}"))).
 		WithPanel(curve("Response time", "The mint server's request latency.", "s", 12,
 			query(`histogram_quantile(0.5, sum by (operation, le) (rate(mintlog_operation_duration_seconds_bucket[$__rate_interval])))`, "{{operation}} median"),
 			query(`histogram_quantile(0.99, sum by (operation, le) (rate(mintlog_operation_duration_seconds_bucket[$__rate_interval])))`, "{{operation}} 99 %"))).
@@ -111,11 +111,12 @@ func lastChanges() *table.PanelBuilder {
 			},
 		}}).
 		Thresholds(limits(base("text"))).
-		OverrideByName("Last change", override("unit", "dateTimeAsIso", "mappings", []any{
+		OverrideByName("Last change", override("custom.width", 170, "unit", "dateTimeAsIso", "mappings", []any{
 			map[string]any{"type": "special", "options": map[string]any{"match": "nan", "result": text("unknown", "text")}},
 		})).
-		OverrideByName("Age", override("unit", "suffix: days", "decimals", 0, "mappings", texts(map[string]any{"-1": text("unknown", "text")}))).
-		OverrideByName("Overdue", override("custom.cellOptions", map[string]any{"type": "color-text"},
+		OverrideByName("Age", override("custom.width", 100, "unit", "suffix: days", "decimals", 0, "mappings", texts(map[string]any{"-1": text("unknown", "text")}))).
+		OverrideByName("Origin", override("custom.width", 110)).
+		OverrideByName("Overdue", override("custom.width", 120, "custom.cellOptions", map[string]any{"type": "color-text"},
 			"mappings", texts(map[string]any{"-1": text("unknown", "orange"), "0": text("no", "text"), "1": text("yes", "red")}))).
 		SortBy([]cog.Builder[common.TableSortByFieldState]{
 			common.NewTableSortByFieldStateBuilder().DisplayName("Overdue").Desc(true), common.NewTableSortByFieldStateBuilder().DisplayName("Age").Desc(true),

@@ -72,7 +72,6 @@ func number(title, description, unit string, width uint32, colours *dashboard.Th
 func curve(title, description, unit string, width uint32, queries ...*prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return timeseries.NewPanelBuilder().Title(title).Description(description).Datasource(metrics()).Unit(unit).
 		Span(width).Height(8).NoValue("Nothing reported").Min(0).FillOpacity(10).LineWidth(1).
-		ShowPoints(common.VisibilityModeNever).
 		Legend(common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeList).Placement(common.LegendPlacementBottom)).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending)).
 		Targets(targets(queries))

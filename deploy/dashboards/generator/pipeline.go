@@ -20,15 +20,17 @@ func pipeline() *dashboard.DashboardBuilder {
 		"Lag, capacity and losses between kube-apiserver's audit log, the stream, the histories and the archive.").
 		Time("now-6h", "now").
 		WithRow(row("Now")).
-		WithPanel(number("Open gaps", "Known gaps in the audit logs that no replay has closed.", "short", 4,
-			healthy(from(1, "red")), now(`max(mintlog_gaps_open)`, "Gaps"))).
-		WithPanel(number("Event stream", "Stream usage. At 100 % ingest pauses; no events are dropped.", "percentunit", 4,
-			healthy(from(0.5, "yellow"), from(0.8, "red")), now(`max(mintlog_stream_events_bytes) / max(mintlog_stream_events_max_bytes)`, "Events"))).
-		WithPanel(number("Evidence", "Usage of the bucket of matched events. At 100 % new evidence is lost.", "percentunit", 4,
-			healthy(from(0.5, "yellow"), from(0.8, "red")), now(`max(mintlog_stream_evidence_bytes) / max(mintlog_stream_evidence_max_bytes)`, "Evidence"))).
+		WithPanel(number("Open gaps", "Gaps in the audit logs, and past periods with lost probes, that are neither closed nor accepted. \"mintlog gaps\" lists them.", "short", 3,
+			healthy(from(1, "red")), now(`max(mintlog_gaps_unaccepted) or max(mintlog_gaps_open)`, "Gaps"))).
+		WithPanel(number("Watermark age", "Time since probes last got through every audit log to the archive. Later time is not covered.", "s", 4,
+			healthy(from(900, "orange"), from(1800, "red")), now(`time() - max(mintlog_archive_watermark_timestamp_seconds > 0)`, "Age"))).
+		WithPanel(number("Event stream", "Stream usage. At 100 % ingest pauses; no events are dropped.", "percentunit", 3,
+			healthy(from(0.5, "yellow"), from(0.8, "red")), now(`max(mintlog_stream_events_bytes) / max(mintlog_stream_events_max_bytes)`, "Events")).Decimals(1)).
+		WithPanel(number("Evidence", "Usage of the bucket of matched events. At 100 % new evidence is lost.", "percentunit", 3,
+			healthy(from(0.5, "yellow"), from(0.8, "red")), now(`max(mintlog_stream_evidence_bytes) / max(mintlog_stream_evidence_max_bytes)`, "Evidence")).Decimals(1)).
 		WithPanel(number("Policies not enforced", "Admission policies that allowed a probe request that they must deny.", "short", 4,
 			healthy(from(1, "red")), now(`sum(min by (part, policy) (mintlog_admission_policy_in_force) == bool 0)`, "Policies"))).
-		WithPanel(number("Certificates expire in", "Less than 14 days means that renewal is failing.", "s", 8,
+		WithPanel(number("Certificates expire in", "Less than 14 days means that renewal is failing.", "s", 7,
 			limits(base("red"), from(7*86400, "orange"), from(14*86400, "green")),
 			now(`min by (certificate) (mintlog_certificate_expiry_timestamp_seconds) - time()`, "{{certificate}}"))).
 		WithRow(row("Ingest")).
@@ -41,7 +43,7 @@ func pipeline() *dashboard.DashboardBuilder {
 		WithPanel(curve("Read", "Audit log bytes read from files and the webhook.", "Bps", 8,
 			query(`sum by (source) (rate(mintlog_ingest_read_bytes_total[$__rate_interval]))`, "file {{source}}"),
 			query(`sum(rate(mintlog_ingest_webhook_body_bytes_total[$__rate_interval]))`, "webhook"))).
-		WithPanel(curve("Published events", "Requests for mints and revokes, and writes of account Secrets.", "cps", 8,
+		WithPanel(curve("Published events", "Requests for mints and revokes, writes of account Secrets, and probes, which keep the rate above zero.", "cps", 8,
 			query(`sum(rate(mintlog_ingest_published_events_total[$__rate_interval]))`, "files"),
 			query(`sum(rate(mintlog_ingest_webhook_published_events_total[$__rate_interval]))`, "webhook"),
 			query(`sum(rate(mintlog_ingest_fluentbit_published_events_total[$__rate_interval]))`, "Fluent Bit"))).
@@ -50,7 +52,7 @@ func pipeline() *dashboard.DashboardBuilder {
 			query(`sum by (reason) (increase(mintlog_ingest_webhook_set_aside_total[$__rate_interval])) > 0`, "webhook items {{reason}}"),
 			query(`sum by (reason) (increase(mintlog_ingest_fluentbit_unused_total[$__rate_interval])) > 0`, "Fluent Bit {{reason}}"),
 			query(`sum by (reason) (increase(mintlog_archive_set_aside_total[$__rate_interval])) > 0`, "archive {{reason}}"))).
-		WithPanel(curve("Rejected webhook batches", "kube-apiserver retries them, and drops them after about four minutes.", "short", 12,
+		WithPanel(curve("Rejected webhook batches", "kube-apiserver retries them, and drops them after about 90 seconds.", "short", 12,
 			query(`sum by (reason) (increase(mintlog_ingest_webhook_rejected_total[$__rate_interval])) > 0`, "{{reason}}"))).
 		WithPanel(curve("Rejected or failed publishes", "Ingest holds its position and tries again.", "short", 12,
 			query(`sum(increase(mintlog_stream_full_total[$__rate_interval]))`, "stream full"),
