@@ -154,6 +154,10 @@ func TestChecker(t *testing.T) {
 			events: []event.Event{asJane("root", mint(102, 504))}, entries: []audit.Entry{timedOut, seeded},
 			rows: "102 Unknown root jane, 100 Done jane (history)", spans: "MissingChange 85 105",
 		},
+		"two timed-out requests of one sender fit": {
+			events: []event.Event{mint(98, 504), mint(99, 504)}, entries: []audit.Entry{timedOut, seeded},
+			rows: "100 Done jane (history), 99 Unknown jane, 98 Unknown jane",
+		},
 		"an unnamed lost change beside a failure": {
 			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, ""), seeded},
 			rows: "102 Done (history), 100 Unknown jane", spans: "MissingChange 87 107",

@@ -15,14 +15,15 @@ import (
 // A history has no audit IDs, so any request of the entry's user at about that time fits it. The rows that the log shows
 // as stored are therefore paired first. Another row takes an entry's name only if the entry names its sender, and
 // every such pairing needs it.
-// isUnproven says that there is one such row, but the source may lack a rival.
+// isUnproven says that a request of that sender fits, but so does a rival, or the source may lack one.
 func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isUnproven bool) {
 	paired := map[*audit.Entry]*Row{}
 	a.pair(paired, (*Row).isStored)
 	a.pair(paired, func(r *Row) bool { return !r.isStored() })
 	r := paired[entry]
 	takesName := r != nil && !r.isStored()
-	isOnlyFit := takesName && match.Entry(entry.Entry).Names(&r.Event) && a.pairsWithout(r) < len(paired)
+	hasSender := takesName && match.Entry(entry.Entry).Names(&r.Event)
+	isOnlyFit := hasSender && a.pairsWithout(r) < len(paired)
 	a.unresolved = slices.DeleteFunc(a.unresolved, func(other *audit.Entry) bool { return other == entry })
 	if !takesName || isOnlyFit {
 		a.rows = slices.DeleteFunc(a.rows, func(other *Row) bool { return other == r })
@@ -35,7 +36,7 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 	for _, other := range a.rows {
 		other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
 	}
-	return nil, isOnlyFit
+	return nil, hasSender
 }
 
 // pairsWithout returns how many entries can have a row if one row is left out.
