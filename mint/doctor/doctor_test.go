@@ -34,6 +34,7 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/store/stream"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
 var now = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
@@ -306,9 +307,10 @@ func TestOnlyEventsOfTheDryRunCount(t *testing.T) {
 	of := func(list ...event.Event) func() ([]event.Event, error) {
 		return func() ([]event.Event, error) { return list, nil }
 	}
-	assert.False(t, a.see("id", now, of(event.Event{AuditID: "other", Stage: event.RequestReceived}, event.Event{AuditID: "id", Stage: event.ResponseComplete})))
+	mint := auditlog.Mint(now, 0)
+	assert.False(t, a.see(mint.AuditID, now, of(auditlog.Received(auditlog.Mint(now, 1)), mint)))
 	assert.False(t, a.received)
-	assert.True(t, a.see("id", now, of(event.Event{AuditID: "id", Stage: event.RequestReceived})))
+	assert.True(t, a.see(mint.AuditID, now, of(auditlog.Received(mint))))
 }
 
 func TestAStreamIsJudgedByWhatWaitsAndHowFullItIs(t *testing.T) {

@@ -26,7 +26,8 @@ first, and prints the replay command that may recover them. An unattributed
 change inside an open gap has the finding Gap. If the events cannot be
 recovered, accept the loss with "mintlog gaps accept".
 
-A period whose probes are overdue has the source archive:probes.
+A period whose probes are overdue has the source archive:probes. While it lasts,
+it cannot be accepted, and -o json reports it only on standard error.
 
 It reads the mintlog-seals ConfigMap with your own permissions. A new gap appears
 there within 30 seconds. With -o json it prints one object per line.`,
@@ -47,7 +48,10 @@ there within 30 seconds. With -o json it prints one object per line.`,
 			}
 			list = slices.DeleteFunc(list, func(g gap.Gap) bool { return onlyOpen && !g.Open() })
 			if output == "json" {
-				return printGapsJSON(c.OutOrStdout(), list)
+				if i := slices.IndexFunc(list, coverage.IsOngoing); i >= 0 { // scripts pass every ID to gaps accept
+					fmt.Fprintln(c.ErrOrStderr(), coverage.OfGap(list[i]))
+				}
+				return printGapsJSON(c.OutOrStdout(), slices.DeleteFunc(list, coverage.IsOngoing))
 			}
 			if err = printGaps(c.OutOrStdout(), list); err == nil && len(coverage.Outstanding(list)) > 0 {
 				_, err = fmt.Fprintln(c.OutOrStdout(), "If the events are lost for good, run mintlog gaps accept.")
