@@ -89,7 +89,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 			"mv \"$DATA":               nil,
 		}},
 		{"docs/guides/recover-from-a-loss.md", sandbox.ClusterAdmin, map[string]func(){
-			"kubectl debug node":  nil, // there is no kubelet; test/suites/ha loses the stream and reads the files again
+			"kubectl --namespace mintlog patch daemonset": nil, // there is no kubelet
 			"helm upgrade":        nil, // test/suites/cluster replaces a key
 			"mintlog gaps accept": nil, // projector/verify runs these blocks
 		}},

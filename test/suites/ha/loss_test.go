@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -42,12 +41,11 @@ func (h *House) losses(t *testing.T) {
 	h.replay(t)
 	require.NoError(t, h.AwaitAttributed(t.Context(), credential, first))
 
-	// What the archive has not got is in the audit log's files: without its checkpoint ingest reads them again.
+	// What the archive has not got is in the audit log's files: ingest notices the new stream and reads them again.
 	h.stop(t, "project-0", "project-1", "archive-0", "archive-1")
 	second := mint()
 	require.NoError(t, h.Process("ingest").Stop())
 	require.NoError(t, h.NATS.Lose(t.Context()))
-	require.NoError(t, os.Remove(filepath.Join(h.StateDirectory(), "ingest.json")))
 	h.restart(t, "project-0", "project-1", "archive-0", "archive-1", "ingest")
 	h.replay(t)
 	require.NoError(t, h.AwaitAttributed(t.Context(), credential, second))
