@@ -90,7 +90,9 @@ func (p *Probing) NoteArrivals(runs []Run) {
 			continue
 		}
 		hasPassed = hasPassed || !r.isFragment()
-		if r.Last > p.Sent+p.Unanswered { // the ConfigMap was restored, or its last update failed
+		// Another replica may be sending the next round. Repeating it with shifted numbers could hide a lost probe.
+		endOfNextRound := p.Sent + p.Unanswered + int64(p.Addresses) + 1
+		if isRestored := r.Last > endOfNextRound; isRestored {
 			p.Sent, p.Unanswered = r.Last, 0
 		}
 	}

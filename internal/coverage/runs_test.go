@@ -105,6 +105,7 @@ func TestCopiedPeriods(t *testing.T) {
 	t.Run("are bounded", func(t *testing.T) {
 		p := installed
 		for i := range int64(maxPeriods + 1) {
+			require.Equal(t, began, p.CopiedFrom)
 			p.NoteArrivals([]Run{period(2*i+1, 2*i+1)})
 		}
 		assert.Len(t, p.Periods, maxPeriods)
@@ -119,8 +120,8 @@ func TestCopiedPeriods(t *testing.T) {
 		assert.Equal(t, older.From, p.RequiredFrom)
 	})
 	t.Run("advance a counter that was restored", func(t *testing.T) {
-		p := Probing{Series: began.Unix(), Sent: 7, Unanswered: 2}
-		p.NoteArrivals([]Run{period(1, 9)})
+		p := Probing{Series: began.Unix(), Sent: 7, Unanswered: 2, Addresses: 3}
+		p.NoteArrivals([]Run{period(1, 13)})
 		assert.Equal(t, []int64{7, 2}, []int64{p.Sent, p.Unanswered})
 		p.NoteArrivals([]Run{period(1, 90)})
 		assert.Equal(t, []int64{90, 0}, []int64{p.Sent, p.Unanswered})
@@ -137,4 +138,18 @@ func TestPatience(t *testing.T) {
 func TestUnreached(t *testing.T) {
 	p := Probing{SentAt: now, UnansweredSince: map[string]time.Time{"b": now.Add(-time.Minute), "a": march(1, 0), "restarting": now.Add(-time.Second)}}
 	assert.Equal(t, []string{"a", "b"}, p.Unreached())
+}
+
+func TestRunContains(t *testing.T) {
+	r := Run{Series: 1, First: 5, Last: 9}
+	assert.True(t, r.Contains(r))
+	for _, other := range []Run{{Series: 2, First: 5, Last: 9}, {Series: 1, First: 4, Last: 9}, {Series: 1, First: 5, Last: 10}} {
+		assert.False(t, r.Contains(other), other)
+	}
+}
+
+func TestRepeatedNumberCoversNoMoreTime(t *testing.T) {
+	repeated := period(9, 9)
+	repeated.Until = now
+	assert.Equal(t, []Run{period(1, 9)}, JoinRuns([]Run{period(1, 9), repeated}))
 }

@@ -81,6 +81,7 @@ func TestUnprobed(t *testing.T) {
 		"a series from a slow clock":          {runs: append(broken[:2:2], Probe{Series: ago(50).Unix(), Number: 1, Opens: true, Closes: true}.Run(now)), required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
 		"a fast clock that was corrected":     {runs: []Run{run(1, 1, 60, -120), run(1, 7, 50, 40), run(1, 20, 30, 1)}, required: ago(60), overdue: []Span{hole}, watermark: ago(1)},
 		"a fast clock before a loss":          {runs: []Run{run(1, 1, 60, 20), run(1, 26, 30, 1)}, required: ago(60), overdue: []Span{{From: ago(40), Until: ago(10)}}, watermark: ago(1)},
+		"a clock step before a late probe":    {runs: []Run{run(1, 1, 60, 20), run(1, 26, 30, 1), run(1, 40, 0.5, 0.5)}, required: ago(60), overdue: []Span{{From: ago(40), Until: ago(10)}}, watermark: ago(1)},
 		"no probe was sent in a long pause":   {runs: []Run{run(1, 1, 60, 40), run(1, 7, 10, 1)}, required: ago(60), watermark: ago(1)},
 		"the first probe was sent late":       {runs: []Run{run(ago(60).Unix(), 1, 30, 1)}, required: ago(60), watermark: ago(1)},
 		"an earlier series is lost":           {runs: []Run{run(ago(30).Unix(), 1, 30, 1)}, required: ago(40), overdue: []Span{hole}, watermark: ago(1)},
@@ -124,11 +125,12 @@ func TestProbeOf(t *testing.T) {
 		alter   func(*event.Event)
 		isProbe bool
 	}{
-		"as sent":          {func(*event.Event) {}, true},
-		"no dry run":       {func(e *event.Event) { e.RequestURI = "/" }, false},
-		"a deletion":       {func(e *event.Event) { e.Verb = "delete" }, false},
-		"another Secret":   {func(e *event.Event) { e.ObjectRef.Name = "orders.app.account" }, false},
-		"another audit ID": {func(e *event.Event) { e.AuditID += " x" }, false},
+		"as sent":              {func(*event.Event) {}, true},
+		"no dry run":           {func(e *event.Event) { e.RequestURI = "/" }, false},
+		"a deletion":           {func(e *event.Event) { e.Verb = "delete" }, false},
+		"another Secret":       {func(e *event.Event) { e.ObjectRef.Name = "orders.app.account" }, false},
+		"an impossible number": {func(e *event.Event) { e.AuditID = Probe{Number: 3, Unanswered: 3}.AuditID() }, false},
+		"another audit ID":     {func(e *event.Event) { e.AuditID += " x" }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := event.Event{

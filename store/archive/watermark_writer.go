@@ -128,11 +128,12 @@ func (w *watermarker) advance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	periods, err := w.chain.recordProbes(ctx, slices.Concat(stored, arrivals))
-	if err != nil {
-		return fmt.Errorf("record probes: %w", err)
+	periods, isAppended, err := w.chain.recordProbes(ctx, slices.Concat(stored, arrivals), isReview)
+	if isAppended { // otherwise the probes are duplicates, whose watermark may not be visible yet
+		err = w.sign(ctx, periods, coverage.Periods(stored), from)
 	}
-	if err := w.sign(ctx, periods, coverage.Periods(stored), from); err != nil {
+	if err != nil {
+		w.reviewed = time.Time{} // the record may have probes that are not signed
 		return err
 	}
 	for _, m := range w.held {
@@ -147,20 +148,24 @@ func (w *watermarker) advance(ctx context.Context) error {
 
 func (a *Archiver) isOwnKey(key ed25519.PublicKey) bool { return key.Equal(a.options.Key.Public()) }
 
-// recordProbes joins runs with the record, and returns all its periods. The batch also tells the projector which key signs them.
-func (c *chain) recordProbes(ctx context.Context, runs []coverage.Run) ([]coverage.Run, error) {
+// recordProbes joins runs with the record, and returns all its periods. With force, it appends a batch even if the record is
+// unchanged, which tells the projector the key.
+func (c *chain) recordProbes(ctx context.Context, runs []coverage.Run, force bool) (periods []coverage.Run, isAppended bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for {
 		if err := c.follow(ctx); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		recorded, _ := c.probes.Runs() // an unreadable record is replaced
 		joined := coverage.JoinRuns(append(recorded, runs...))
 		e := c.emptyEnvelope()
 		e.Probes, c.provenFrom = coverage.NewProbeRecord(joined, time.Now()), coverage.NewWatermarks(joined, time.Time{}).RequiredFrom
+		if !force && slices.Equal(e.Probes, c.probes) {
+			return coverage.Periods(joined), false, nil
+		}
 		if err := c.publish(ctx, e, nil, nil); !errors.Is(err, stream.ErrConflict) {
-			return coverage.Periods(joined), err
+			return coverage.Periods(joined), err == nil, err
 		}
 	}
 }
