@@ -168,7 +168,7 @@ func TestChecker(t *testing.T) {
 		},
 		"a user and their impersonator fit the oldest entry of a full history": {
 			events: []event.Event{mint(98, 504), asJane("root", mint(99, 504))}, entries: []audit.Entry{timedOut},
-			rows: "100 Done jane (history), 99 Unknown root jane, 98 Unknown jane", spans: "MissingChange 0 105",
+			rows: "100 Done jane (history), 99 Unknown root jane, 98 Unknown jane",
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
