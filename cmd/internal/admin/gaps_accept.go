@@ -38,8 +38,8 @@ keep reporting those gaps as accepted. The MintlogLogGap alert, doctor and the
 exit status of verify no longer count them. A gap that grows counts again.
 
 Without an ID, it lists what can be accepted, changes nothing, and exits with
-status 1. With --victorialogs that includes what only verify sees, such as the
-batches that a restore of VictoriaLogs removed.
+status 1. If VictoriaLogs is reachable, that includes what only verify sees, such
+as the batches that a restore of VictoriaLogs removed.
 
 It needs permission to update the mintlog-seals ConfigMap.`,
 		Example: `  mintlog gaps accept --victorialogs http://victoria-logs:9428
@@ -102,7 +102,11 @@ func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *connect.Installation, 
 	}
 	open := slices.DeleteFunc(record.Probing.WithHoles(record.Gaps, time.Now()), func(g gap.Gap) bool { return !g.Open() || coverage.IsOngoing(g) })
 	slices.SortStableFunc(open, func(a, b gap.Gap) int { return a.AcceptedAt.Compare(b.AcceptedAt) }) // an ID selects what is not accepted yet
-	if _, unknown := selectGaps(open, ids); f.Archive.URL == "" || len(ids) > 0 && len(unknown) == 0 {
+	if _, unknown := selectGaps(open, ids); len(ids) > 0 && len(unknown) == 0 {
+		return open, nil
+	}
+	if err := f.Archive.Discover(c.Context(), mintlog); err != nil {
+		fmt.Fprintln(c.ErrOrStderr(), "The archive is not checked:", cli.ErrorText(err))
 		return open, nil
 	}
 	say, stop := printable.Progress(c.ErrOrStderr())
