@@ -41,6 +41,13 @@ func newShell(t *testing.T, release, programs string) *shell {
 	return s
 }
 
+// awaitPeriodsCopied waits until gaps can see the holes between the stored watermarks.
+func (s *shell) awaitPeriodsCopied() {
+	require.EventuallyWithT(s.t, func(t *assert.CollectT) {
+		assert.Contains(t, string(s.kubectl(sandbox.ClusterAdmin, "get configmap mintlog-seals -o yaml --namespace="+sandbox.Namespace)), `"periods"`)
+	}, patience, pollInterval)
+}
+
 // run returns the exit status, standard output and standard error of a case.
 func (s *shell) run(c behavior.Case) (int, string, string) {
 	line, person := c.Run, c.As
@@ -79,6 +86,9 @@ func TestReleasedBehavior(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			s := newShell(t, release, programs)
+			if atLeast(release, "0.5.0") {
+				s.awaitPeriodsCopied()
+			}
 			for _, c := range parse[[]behavior.Case](t, readFile(t, file)) { // no subtests: each depends on those before it
 				exit, stdout, stderr := s.run(c)
 				differences, err := c.Compare(exit, stdout)

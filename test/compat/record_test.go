@@ -39,6 +39,7 @@ const (
 	withoutPolicies = "--admission-policies=warn"
 	// A release offers no signal for these, so the recorder outwaits its timers.
 	heartbeatAndSealsWritten = 35 * time.Second
+	probeOverdue             = 2 * time.Minute
 	receivedEventsProjected  = 65 * time.Second
 )
 
@@ -166,14 +167,16 @@ func (i *installation) loseLog(server *process.Process) {
 	require.NoError(i.t, i.RestartAll(i.t.Context(), server))
 }
 
-// acceptLoss accepts the gap of loseLog.
+// acceptLoss accepts the gaps of loseLog.
 func (i *installation) acceptLoss(binary string) {
 	require.EventuallyWithT(i.t, func(t *assert.CollectT) {
 		listed, err := i.releaseCommand(binary, "gaps", "-o", "json").Output()
 		require.NoError(t, err)
 		require.NotEmpty(t, listed)
-		printed, err := i.releaseCommand(binary, "gaps", "accept", parse[struct{ ID string }](i.t, listed).ID, "--reason="+acceptedReason).CombinedOutput()
-		require.NoError(t, err, "%s", printed)
+		for line := range strings.Lines(string(listed)) {
+			printed, err := i.releaseCommand(binary, "gaps", "accept", parse[struct{ ID string }](i.t, []byte(line)).ID, "--reason="+acceptedReason).CombinedOutput()
+			require.NoError(t, err, "%s", printed)
+		}
 	}, patience, pollInterval)
 }
 

@@ -5,6 +5,7 @@ package compat_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -25,6 +26,7 @@ func TestRollback(t *testing.T) {
 				i.enrollByName(i.Binary())
 				i.awaitChangeRowsAnnounced()
 				i.loseLog(current)
+				time.Sleep(probeOverdue) // a probe that was lost with the log is a second gap
 				i.acceptLoss(i.Binary())
 			}
 			i.awaitStrictVerify(binary)
