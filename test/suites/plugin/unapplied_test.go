@@ -23,4 +23,5 @@ func TestSwitchIsDueIfTheEngineLacksThePassword(t *testing.T) {
 	})
 	require.NoError(t, err)
 	assert.Contains(t, plan(), "because the engine has not applied the password of "+a.name+".blue")
+	assert.Contains(t, plan(), "uses the Secret "+a.name+".blue.account")
 }

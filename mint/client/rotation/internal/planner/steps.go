@@ -73,6 +73,9 @@ func (s *situation) planSwitch(plan *Plan, c choice) *Problem {
 	case s.young() && !s.unfinished:
 		plan.warn("secret/%s is due regardless of its age, because %s", s.Secret, cmp.Or(s.doubt(), "an earlier run did not finish"))
 	}
+	if s.held != nil && s.held.Unapplied != "" { // the cause may last, and the wait names it only when it times out
+		plan.warn("%s: %s", s.held.Credential, s.held.Unapplied)
+	}
 	if problem := s.checkIdle(c.next); problem != nil {
 		return problem
 	}
