@@ -70,7 +70,7 @@ func newAdopt(c *connection) *cobra.Command {
 	flags.StringVar(&f.request.Secret, "to-secret", "", "Secret that the clients move to. Defaults to NAME-db.")
 	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new PostgreSQL roles.")
 	flags.BoolVar(&f.request.Prepare, "prepare", false, "Stop once the new Secret holds a login, so that you can move the clients yourself or in Git.")
-	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "Reject the owner's connections with a pg_hba rule, after an adoption. Refuses while it has sessions, or anything references its Secret.")
+	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "After an adoption, reject the owner with a pg_hba rule, or with NOLOGIN if the Cluster cannot be edited. Refuses while it has sessions, or anything references its Secret.")
 	flags.StringVar(&f.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
 	flags.Lookup("dry-run").NoOptDefVal = "server"
 	flags.StringVarP(&f.output, "output", "o", "", `With --dry-run, "yaml" prints the objects and patches, and needs no permission to write them.`)
@@ -135,15 +135,22 @@ func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	if len(plan.Obstacles) > 0 {
 		return &failure{err: errors.New(strings.Join(plan.Obstacles, "\n")), code: exitUsage, hint: nothingChanged}
 	}
+	cannotConfirm := !f.yes && !t.interactive && f.dryRun == "none"
+	if cannotConfirm || f.output != "" {
+		plan.OmitOptionalSteps()
+	}
 	for i, step := range plan.Steps {
 		say(fmt.Sprintf("%2d. %s", i+1, step.Summary))
 	}
 	for _, note := range plan.Notes {
 		say("Note: " + note + ".")
 	}
-	edits := plan.SourceEdits()
+	closing := plan.SourceEdits()
+	for _, warning := range plan.Warnings {
+		closing = append(closing, "Warning: "+warning+".")
+	}
 	conclude := func(lines ...string) {
-		for _, line := range append(lines, edits...) {
+		for _, line := range append(lines, closing...) {
 			say(line)
 		}
 	}
@@ -170,7 +177,7 @@ func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 		conclude("Dry run: nothing was changed.")
 		return nil
 	case f.yes:
-	case !t.interactive:
+	case cannotConfirm:
 		return usage("cannot confirm without a terminal: pass --yes to apply this plan")
 	default:
 		if err := confirm(ctx, t, fmt.Sprintf("Apply this plan in %s?", printable.Name(c.namespace))); err != nil {

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,12 +37,6 @@ func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
 			if step.object.GetKind() == "RoleBinding" && apierrors.IsNotFound(err) { // a dry run has not stored the Role
 				err = nil
 			}
-		case setAnnotation:
-			err = a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "patch", Group: resources["AccountSet"].Group, Resource: "accountsets", Name: a.Cluster})
-		case runTrial:
-			err = errors.Join(
-				a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "create", Group: "batch", Resource: "jobs"}),
-				a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "patch", Group: "batch", Resource: "cronjobs", Name: a.scheduleName()}))
 		case awaitLogins:
 			err = a.authorizeLogins(ctx, "get", "")
 		case fillSecret, copyKeys:
@@ -69,6 +64,21 @@ func (a *Adopter) authorize(ctx context.Context, request authorizationv1.Resourc
 		return err
 	}
 	return fmt.Errorf("%w: %s on %s", ErrForbidden, request.Verb, strings.TrimSpace(strings.TrimSuffix(request.Resource+"/"+request.Subresource, "/")+" "+request.Name))
+}
+
+// readDenials checks the permissions that a plan can do without.
+func (a *Adopter) readDenials(ctx context.Context) (d denials, err error) {
+	check := func(verb, kind, name string) error {
+		refusal := a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: verb, Group: resources[kind].Group, Resource: resources[kind].Resource, Name: name})
+		if !errors.Is(refusal, ErrForbidden) {
+			err = cmp.Or(err, refusal)
+		}
+		return refusal
+	}
+	d.trial = cmp.Or(check("create", "Job", ""), check("get", "Job", ""), check("get", "CronJob", a.scheduleName()), check("patch", "CronJob", a.scheduleName()))
+	d.declaration = check("patch", "AccountSet", a.Cluster)
+	d.rejectRule = check("patch", "Cluster", a.Cluster)
+	return d, err
 }
 
 func (a *Adopter) authorizeLogins(ctx context.Context, verb, subresource string) error {
@@ -137,7 +147,7 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 	case awaitNoLogin:
 		return a.poll(ctx, func(ctx context.Context) (string, error) {
 			roles, err := a.readRoles(ctx)
-			if err != nil || roles[p.cluster.owner].Rejected {
+			if err != nil || roles[p.cluster.owner].Rejected || !roles[p.cluster.owner].Login {
 				return "", err
 			}
 			return p.cluster.owner + " can still log in", nil

@@ -22,8 +22,10 @@ func TestPreflight(t *testing.T) {
 		"create credentials/mint": "create on credentials/mint orders.blue",
 		"update secrets":          "update on secrets orders-db",
 		"create secrets":          "create on secrets",
-		"create jobs":             "create on jobs",
-		"patch accountsets":       "patch on accountsets orders",
+		"create jobs":             "the schedule is unproven",
+		"get jobs":                "the schedule is unproven",
+		"patch cronjobs":          "the schedule is unproven",
+		"patch accountsets":       "may raise no alert",
 		"PATCH web":               "Point deployment/web",
 		"PATCH orders":            "managed roles",
 		"POST cronjobs":           "Create cronjob/orders-rotation",
@@ -51,8 +53,18 @@ func TestPreflight(t *testing.T) {
 			w.addClient("Deployment", "web", loginSpec)
 			a, err := New(&rest.Config{Host: server.URL, QPS: -1, ContentConfig: rest.ContentConfig{ContentType: "application/json"}}, w.request, nil)
 			require.NoError(t, err)
+			w.denied, err = a.readDenials(t.Context())
+			require.NoError(t, err)
+			onlyWarns := strings.Contains(want, "unproven") || strings.Contains(want, "no alert")
 			if err := errors.Join(a.Preflight(t.Context(), w.plan())...); want == "" {
 				assert.NoError(t, err)
+				assert.Empty(t, w.plan().Warnings)
+			} else if onlyWarns {
+				assert.NoError(t, err)
+				w.adopt()
+				assert.NoError(t, w.plan().checkFinished())
+				require.Len(t, w.plan().Warnings, 1)
+				assert.Contains(t, w.plan().Warnings[0], want)
 			} else {
 				assert.ErrorContains(t, err, want)
 			}

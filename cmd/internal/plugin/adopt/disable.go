@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/cmd/internal/gitops"
+	"github.com/mintlog/mintlog/internal/annotation"
 )
 
 // rejectRule blocks the owner's clients. Unlike NOLOGIN, it leaves background workers alone and is not part of a backup.
@@ -24,7 +27,7 @@ func (c cluster) rejectPosition() (index int, present bool) {
 	return len(c.Spec.PostgreSQL.HBA), false
 }
 
-// OldLoginEnabled reports whether clients can log in as the owner. 0.5.0 disabled it with NOLOGIN.
+// OldLoginEnabled reports whether clients can log in as the owner.
 func (p *Plan) OldLoginEnabled() bool {
 	role := p.state.roles[p.cluster.owner]
 	declared, _ := p.cluster.managedRole(p.cluster.owner)
@@ -32,6 +35,14 @@ func (p *Plan) OldLoginEnabled() bool {
 		return false
 	}
 	return role.Login || declared.Login
+}
+
+// usesNoLogin reports whether NOLOGIN must take the place of rejectRule. CloudNativePG would revert it on a declared login.
+func (p *Plan) usesNoLogin() bool {
+	_, present := p.cluster.rejectPosition()
+	declared, _ := p.cluster.managedRole(p.cluster.owner)
+	editable := gitops.Manager(p.state.cluster) == "" && p.state.denied.rejectRule == nil
+	return !present && !editable && !declared.Login
 }
 
 func (p *Plan) planDisabling() {
@@ -52,7 +63,14 @@ func (p *Plan) planDisabling() {
 	if sessions := p.state.roles[owner].Sessions; sessions > 0 {
 		p.obstacle("%s has open sessions (%d): find their clients in pg_stat_activity", owner, sessions)
 	}
-	if index, present := p.cluster.rejectPosition(); !present {
+	if p.state.target != nil && annotation.Copied(p.state.source.Annotations) && !annotation.Copied(p.state.target.Annotations) {
+		p.obstacle("secret/%s is copied to other namespaces and secret/%s is not, so clients there would lose their login: move them, or remove the annotation that allows the copies", old, p.Secret)
+	}
+	if p.usesNoLogin() {
+		p.add(Step{action: execute, sql: "ALTER ROLE " + identifier(owner) + " NOLOGIN;"}, "Disable the login %s, with ALTER ROLE NOLOGIN", owner)
+		p.note("this run cannot edit cluster/%s, and NOLOGIN also stops background jobs of %s and is restored with a backup: "+
+			"prefer to deploy the rule '%s' in spec.postgresql.pg_hba, and then run ALTER ROLE %s LOGIN", p.Cluster, owner, p.cluster.rejectRule(), identifier(owner))
+	} else if index, present := p.cluster.rejectPosition(); !present {
 		rules, rule := p.cluster.Spec.PostgreSQL.HBA, p.cluster.rejectRule()
 		insert := operation{"add", fmt.Sprint("/spec/postgresql/pg_hba/", index), rule}
 		if rules == nil {

@@ -59,6 +59,9 @@ func (p *Plan) planKeys() {
 	})
 	rotates := p.cronJob() != nil && len(target) > 2
 	if len(missing) > 0 && (needed || !rotates) {
+		if image := p.state.installation.pod.Containers[0].Image; strings.Contains(image, ":0.5.") {
+			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", image)
+		}
 		p.add(Step{action: copyKeys}, "Copy the other keys of secret/%s, with the new login: %s", old, strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}
 }

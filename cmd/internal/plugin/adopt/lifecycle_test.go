@@ -50,6 +50,8 @@ func TestCopiedKeys(t *testing.T) {
 			assert.Empty(t, w.actions())
 			w.addClient("CronJob", "java", onlyKey(secret, "jdbc-uri"))
 			assert.Contains(t, w.actions(), copyKeys)
+			w.installation.pod.Containers[0].Image = "ghcr.io/mintlog/mintlog:0.5.0"
+			assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "upgrade mintlog first")
 		})
 	}
 	t.Run("a switch recreated the Secret", func(t *testing.T) {
@@ -174,4 +176,30 @@ func TestEditedCronJob(t *testing.T) {
 	w.merge(w.plan().cronJob(), "{spec: {jobTemplate: {spec: {template: {spec: {nodeName: other}}}}}}")
 	assert.Equal(t, []action{runTrial}, w.actions())
 	assert.Error(t, w.plan().checkFinished())
+}
+
+func TestOmitOptionalSteps(t *testing.T) {
+	for name, c := range map[string]struct {
+		arrange func(*world)
+		omitted bool
+	}{
+		"deployed from Git": {func(*world) {}, true},
+		"adopted by 0.5.0": {func(w *world) {
+			cronJob := w.plan().cronJob()
+			w.merge(cronJob, strings.Replace(string(w.json(cronJob.Object)), `=30d"`, `=30d","--uri=postgresql://orders-rw.shop:5432/app"`, 1))
+		}, true},
+		"another period": {func(w *world) { w.request.Every = "10d" }, false},
+		"a failed trial": {func(w *world) { w.plan().cronJob().SetAnnotations(map[string]string{verifiedAnnotation: ""}) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := adoptedWorld(t)
+			w.plan().cronJob().SetAnnotations(nil)
+			w.find("AccountSet", "orders").SetAnnotations(nil)
+			c.arrange(w)
+			p := w.plan()
+			p.OmitOptionalSteps()
+			assert.Equal(t, c.omitted, len(p.Steps) == 0)
+			assert.Equal(t, c.omitted, len(p.Warnings) == 2)
+		})
+	}
 }

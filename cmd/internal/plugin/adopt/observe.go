@@ -118,6 +118,9 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if s.objects, err = a.list(ctx, a.Namespace, kinds...); err != nil {
 		return nil, err
 	}
+	if s.denied, err = a.readDenials(ctx); err != nil {
+		return nil, err
+	}
 	s.poolers, s.poolersError = a.list(ctx, a.Namespace, "Pooler")
 	s.roles, err = a.readRoles(ctx)
 	return s, err

@@ -38,7 +38,8 @@ type Step struct {
 	object     *object
 	operations []operation
 	sql        string
-	recurs     bool // every plan has it, because only taking it shows whether it is needed
+	recurs     bool   // every plan has it, because only taking it shows whether it is needed
+	ifOmitted  string // the warning for a step that rotation works without
 }
 
 // An operation is part of a JSON patch.
@@ -67,6 +68,7 @@ type Plan struct {
 	Obstacles []string
 	Managed   []string // the changes that Flux, Argo CD or Helm would revert
 	Notes     []string
+	Warnings  []string // the consequences of omitted steps
 
 	state    *State
 	cluster  cluster
@@ -100,7 +102,7 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		return p, nil
 	}
 	if annotation.Copied(s.source.Annotations) {
-		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen or moved: mark secret/%s in the same way, and move them before you disable the old login", p.cluster.ownerSecret, r.Secret)
+		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen or moved: mark secret/%s in the same way, run adopt --every again, and move them before you disable the old login", p.cluster.ownerSecret, r.Secret)
 	}
 	if !r.Prepare {
 		p.checkManagedOwner()
@@ -151,6 +153,26 @@ func (p *Plan) obstacle(format string, args ...any) {
 func (p *Plan) add(step Step, format string, args ...any) {
 	step.Summary = fmt.Sprintf(format, args...)
 	p.Steps = append(p.Steps, step)
+}
+
+// addOptional adds a step, or warns if the caller may not take it.
+func (p *Plan) addOptional(step Step, denied error, format string, args ...any) {
+	if denied != nil {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s (%v)", step.ifOmitted, denied))
+		return
+	}
+	p.add(step, format, args...)
+}
+
+// OmitOptionalSteps replaces the steps with warnings, if the adoption is otherwise finished and no trial has failed.
+func (p *Plan) OmitOptionalSteps() {
+	if p.trialFailed() || slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ifOmitted == "" }) {
+		return
+	}
+	for _, step := range p.Steps {
+		p.Warnings = append(p.Warnings, step.ifOmitted+" (run the command with --yes and without --dry-run)")
+	}
+	p.Steps = nil
 }
 
 // willChange records an existing object that a step changes, if a tool would revert that.

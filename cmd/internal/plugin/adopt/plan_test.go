@@ -328,6 +328,31 @@ func TestDisableOldLogin(t *testing.T) {
 			assert.Empty(t, w.plan().Obstacles)
 		}
 	})
+	for name, arrange := range map[string]func(*world){
+		"a Cluster that Flux manages": func(w *world) { w.cluster.SetLabels(map[string]string{"kustomize.toolkit.fluxcd.io/name": "shop"}) },
+		"no permission to patch it":   func(w *world) { w.denied.rejectRule = ErrForbidden },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := adopted()
+			arrange(w)
+			require.Equal(t, []action{execute, awaitNoLogin}, w.actions())
+			assert.Equal(t, `ALTER ROLE "app" NOLOGIN;`, w.plan().Steps[0].sql)
+			assert.Empty(t, w.plan().Managed)
+			assert.Empty(t, w.plan().SourceEdits())
+			assert.Contains(t, w.notes(), `host all "app" all reject`)
+			w.merge(w.cluster, "{spec: {managed: {roles: [{name: app, login: true}]}}}")
+			assert.Equal(t, []action{patch, awaitNoLogin}, w.actions(), "the operator would revert NOLOGIN")
+			w.merge(w.cluster, `{spec: {managed: null, postgresql: {pg_hba: ['host all "app" all reject']}}}`)
+			assert.Equal(t, []action{awaitNoLogin}, w.actions(), "the rule was deployed")
+		})
+	}
+	t.Run("copies in other namespaces", func(t *testing.T) {
+		w := adopted()
+		w.source.Annotations = map[string]string{"kubed.appscode.com/sync": ""}
+		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "clients there would lose their login")
+		w.target.Annotations["kubed.appscode.com/sync"] = ""
+		assert.Empty(t, w.plan().Obstacles)
+	})
 	t.Run("disabled by 0.5.0", func(t *testing.T) {
 		w := adopted()
 		w.roles["app"] = databaseRole{}

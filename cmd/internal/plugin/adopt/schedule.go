@@ -88,7 +88,9 @@ func (p *Plan) planDeclaration(keepsPrevious bool) error {
 		rotations[i] = want
 	}
 	value, err := json.Marshal(rotations)
-	p.add(annotate(p.newAccountSet(nil), annotation.Rotations, string(value)), "Declare the period on accountset/%s, so that a late rotation is reported", p.Cluster)
+	step := annotate(p.newAccountSet(nil), annotation.Rotations, string(value))
+	step.ifOmitted = "a late rotation may raise no alert, because this period is not declared on accountset/" + p.Cluster
+	p.addOptional(step, p.state.denied.declaration, "Declare the period on accountset/%s, so that a late rotation is reported", p.Cluster)
 	return err
 }
 
@@ -106,6 +108,9 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 		arguments = append(arguments, "--restart=auto") // without --restart, nothing is revoked
 	}
 	arguments = append(arguments, "--strict-pods", periodFlag+p.Every)
+	if uri := p.scheduled("--uri="); uri != "" { // the image of 0.5.0 fails without it
+		arguments = append(arguments, "--uri="+uri)
+	}
 	var caSecret string
 	if p.cluster.Spec.Certificates.ServerTLSSecret == "" { // a custom certificate may not name the Service
 		caSecret = p.cluster.Status.Certificates.ServerCASecret

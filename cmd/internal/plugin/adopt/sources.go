@@ -10,7 +10,9 @@ import (
 func (p *Plan) SourceEdits() []string {
 	const heading = "Your manifests, Helm chart or Kustomize base must have these edits, or the next deploy undoes them:"
 	if p.DisableOldLogin {
-		if _, present := p.cluster.rejectPosition(); !present && !p.OldLoginEnabled() {
+		_, present := p.cluster.rejectPosition()
+		hasNoLogin := !present && !p.OldLoginEnabled()
+		if hasNoLogin || p.usesNoLogin() {
 			return nil
 		}
 		return []string{heading, fmt.Sprintf("  In cluster/%s, before the rules for clients in spec.postgresql.pg_hba:", p.Cluster), "    - " + p.cluster.rejectRule()}

@@ -46,7 +46,11 @@ type State struct {
 	installation installation
 	poolers      []*object
 	poolersError error
+	denied       denials
 }
+
+// denials has the permission that the caller lacks for each of these steps, or nil.
+type denials struct{ trial, declaration, rejectRule error }
 
 type installation struct {
 	identities     enrolment.Identities

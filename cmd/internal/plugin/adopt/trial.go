@@ -26,8 +26,18 @@ func (p *Plan) planTrial() {
 	case cronJob != nil && isSet(cronJob, "spec", "suspend"):
 		p.note("%s is suspended, so it is not run, and nothing rotates until you resume it", describe(cronJob))
 	case cronJob == nil, len(p.Steps) > 0, cronJob.GetAnnotations()[verifiedAnnotation] != templateDigest(cronJob):
-		p.add(Step{action: runTrial}, "Run cronjob/%s once, which rotates only if that is due", p.scheduleName())
+		step := Step{action: runTrial, ifOmitted: "the schedule is unproven, because cronjob/" + p.scheduleName() + " was not run"}
+		p.addOptional(step, p.state.denied.trial, "Run cronjob/%s once, which rotates only if that is due", p.scheduleName())
 	}
+}
+
+// trialFailed reports whether the last trial began and was not seen to succeed.
+func (p *Plan) trialFailed() bool {
+	if p.cronJob() == nil {
+		return false
+	}
+	digest, began := p.cronJob().GetAnnotations()[verifiedAnnotation]
+	return began && digest == ""
 }
 
 func (a *Adopter) runTrial(ctx context.Context) error {

@@ -39,7 +39,7 @@ func newWorld(t *testing.T) *world {
 		roles:  map[string]databaseRole{"app": {Login: true, ConnectionLimit: -1}},
 		installation: installation{
 			identities: enrolment.Usual, servesPostgres: true,
-			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.5.0"}}},
+			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.6.0"}}},
 		},
 	}
 	for key, value := range map[string]string{
