@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 if [ $# -gt 0 ]; then
-  mapfile -t directories < <(git ls-tree --name-only "$1" cmd ingest internal mint projector store)
+  mapfile -t directories < <(git ls-tree --name-only "$1" cmd deploy/nats ingest internal mint projector store)
   exec git archive -9 --output "test/tools/apidiff/${2:?a version is required}.tar.gz" "$1" go.mod go.sum "${directories[@]}" \
     ':!*_test.go' ':!*/testdata/*' ':!*.js' ':!*.LICENSE' ':!cmd/mintlog' ':!cmd/mintlog-audit' ':!cmd/kubectl-credentials' ':!cmd/fluentbit'
 fi
