@@ -78,7 +78,6 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 			"make build release":       nil, // there is no registry; deploy/release tests the archive
 			"kubectl create namespace": nil, // test/suites/cluster installs
 			"kubectl patch crd":        nil, // test/suites/chart applies the patch to Cozystack's definition
-			"for key in nkey":          nil, // test/suites/cluster connects to the built-in stream
 			"mintlog enrolled":         nil, // test/suites/cluster uninstalls
 		}},
 		{"docs/guides/migrate-passwords.md", sandbox.ClusterAdmin, nil},
