@@ -102,6 +102,17 @@ func TestCopiedPeriods(t *testing.T) {
 		assert.Empty(t, p.WithHoles(nil, now))
 		assert.Equal(t, began, p.RequiredFrom)
 	})
+	t.Run("have no gap until an archive is enabled", func(t *testing.T) {
+		p := installed
+		p.SentAt = now
+		recorded := []gap.Gap{{Source: DisabledSource, From: began, Until: now}, {Source: "file:audit.log", From: began, Until: now}}
+		assert.Equal(t, recorded[1:], p.WithHoles(recorded, now))
+		p.SentAt = now.Add(time.Hour)
+		assert.Len(t, p.WithHoles(recorded, p.SentAt), 3, "it is enabled, and no probe arrives")
+		p.SentAt = now
+		p.NoteArrivals([]Run{period(1, 5)})
+		assert.Len(t, p.WithHoles(recorded, now), 3, "it was enabled before")
+	})
 	t.Run("are bounded", func(t *testing.T) {
 		p := installed
 		for i := range int64(maxPeriods + 1) {

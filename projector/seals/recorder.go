@@ -91,16 +91,19 @@ func (r *Recorder) measure(ctx context.Context, configMap *corev1.ConfigMap) err
 		return err
 	}
 	gaps = record.Probing.WithHoles(accepted.Overlay(gaps), time.Now())
-	r.unaccepted.WithLabelValues().Set(float64(len(slices.DeleteFunc(coverage.Outstanding(gaps), hasOwnAlert))))
+	r.unaccepted.WithLabelValues().Set(float64(len(alerting(gaps))))
 	return nil
 }
 
-// hasOwnAlert reports whether MintlogWatermarkStale or MintlogArchiveDropped reports a gap.
-func hasOwnAlert(g gap.Gap) bool {
-	if coverage.IsHole(g) {
-		return coverage.IsOngoing(g)
-	}
-	return !g.OfLog()
+// alerting returns the outstanding gaps, except the time without an archive, and those that MintlogWatermarkStale or
+// MintlogArchiveDropped reports.
+func alerting(gaps []gap.Gap) []gap.Gap {
+	return slices.DeleteFunc(coverage.Outstanding(gaps), func(g gap.Gap) bool {
+		if coverage.IsHole(g) {
+			return coverage.IsOngoing(g) || coverage.WasDisabled(gaps, g.From, g.Until)
+		}
+		return !g.OfLog()
+	})
 }
 
 func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) error {

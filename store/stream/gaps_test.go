@@ -274,3 +274,11 @@ func TestAFollowerOfAnExternalServerCreatesNothingAndOutlivesIt(t *testing.T) {
 	wait.True(t, func() bool { return writer.RecordGap(t.Context(), lost(1)) == nil })
 	assert.Equal(t, []gap.Gap{lost(1), lost(0)}, next(t, said))
 }
+
+func TestDisabledArchiveIsNotCountedAsFound(t *testing.T) {
+	s, g := open(t, testOptions(t)), lost(0)
+	g.Source = "archive:disabled"
+	require.NoError(t, s.RecordGap(t.Context(), g))
+	assert.Equal(t, []gap.Gap{g}, gapsOf(t, s))
+	assert.Zero(t, testutil.ToFloat64(s.metrics.gapsFound))
+}

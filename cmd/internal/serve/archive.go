@@ -14,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -121,7 +122,7 @@ func (l *unarchivedLoss) record(ctx context.Context, at time.Time) error {
 	if !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
 		return nil
 	}
-	g := gap.Gap{Source: gap.Archive + "disabled", Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
+	g := gap.Gap{Source: coverage.DisabledSource, Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
 	if l.recorded.Source != "" {
 		g = l.recorded.Join(g)
 	}
