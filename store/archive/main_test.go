@@ -7,4 +7,4 @@ import (
 )
 
 // Most tests wait for VictoriaLogs to show or store rows, so more of them run at once than there are cores.
-func TestMain(m *testing.M) { suite.Main(m, 6) }
+func TestMain(m *testing.M) { suite.Main(m, 4) }

@@ -37,7 +37,7 @@ const patience = 5 * time.Minute
 const pollInterval = time.Second
 
 // The tests mostly wait for the timers of the server.
-func TestMain(m *testing.M) { suite.Main(m, 6) }
+func TestMain(m *testing.M) { suite.Main(m, 4) }
 
 // The audit log and the stream no longer have most of a fixture's events, so the stored evidence is their only source.
 func TestStoredDataOpensWhole(t *testing.T) {
