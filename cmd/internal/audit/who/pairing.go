@@ -33,8 +33,9 @@ func (a *account) resolve(entry *audit.Entry, showsRequests bool) (row *Row, isU
 		return r, false
 	}
 	r.mayBeListed = true
-	for _, other := range a.rows {
-		other.mayBeListed = other.mayBeListed || match.Entry(entry.Entry).Admits(&other.Event)
+	for _, other := range a.rows { // this entry may belong to a row that was paired with another, which then needs a row too
+		admitsOther := func(e audit.Entry) bool { return match.Entry(e.Entry).Admits(&other.Event) }
+		other.mayBeListed = other.mayBeListed || slices.ContainsFunc(a.Entries, admitsOther)
 	}
 	return nil, hasSender
 }
