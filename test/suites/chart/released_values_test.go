@@ -38,7 +38,7 @@ func TestReleasedValuesFilesRenderInTheirOriginalMode(t *testing.T) {
 				}
 				manifest, err := exec.CommandContext(t.Context(), binary, arguments...).CombinedOutput()
 				require.NoError(t, err, "%s", manifest)
-				require.Equal(t, mode == "all", strings.Contains(string(manifest), "\nkind: StatefulSet\n"), "the mode must be %s", mode)
+				require.Equal(t, mode == "parts", strings.Contains(string(manifest), "\nkind: Deployment\nmetadata:\n  name: mintlog-projector\n"), "the mode must be %s", mode)
 			})
 		}
 	}
