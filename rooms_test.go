@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -35,10 +36,12 @@ type listed struct {
 	Deps       []string
 }
 
+var listPackages = sync.OnceValues(exec.Command("go", "list", "-json=ImportPath,Deps", "./...").Output)
+
 func packages(t *testing.T) []listed {
 	t.Helper()
 	readSources(t)
-	out, err := exec.Command("go", "list", "-json=ImportPath,Deps", "./...").Output()
+	out, err := listPackages()
 	require.NoError(t, err)
 	var all []listed
 	for decoder := json.NewDecoder(strings.NewReader(string(out))); ; {

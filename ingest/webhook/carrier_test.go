@@ -12,6 +12,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func jsonString(text string) string {
@@ -20,6 +21,7 @@ func jsonString(text string) string {
 }
 
 func TestCloudRecordsCarriedByShippers(t *testing.T) {
+	need.Time(t)
 	events := auditlog.Mints(time.Now(), 0, 2)
 	lines := auditlog.Lines(events...)
 	subscription := auditlog.CloudWatch(lines)

@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestChangesAfterTheWatermark(t *testing.T) {
@@ -83,6 +84,7 @@ func underTraffic(t *testing.T, random *rand.Rand) (*world, *account, *Options) 
 }
 
 func TestAccountUnderTraffic(t *testing.T) {
+	need.Time(t)
 	const seeds = 400
 	t.Run("is intact", func(t *testing.T) {
 		for seed := range uint64(seeds) {

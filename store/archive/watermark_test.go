@@ -17,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -33,6 +34,7 @@ type probedArchive struct {
 }
 
 func newProbedArchive(t *testing.T) *probedArchive {
+	need.Program(t, "victoria-logs")
 	return &probedArchive{T: t, stream: openStream(t, t.TempDir()), began: time.Now().UTC().Add(-time.Hour).Truncate(5 * time.Minute)}
 }
 

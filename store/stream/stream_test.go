@@ -87,6 +87,7 @@ func stored(t testing.TB, s *Stream, k kind) int {
 }
 
 func TestPublishedEventsReachEveryConsumerInOrderAsTheyWere(t *testing.T) {
+	need.Time(t)
 	t.Parallel()
 	s := open(t, testOptions(t))
 	want := mints(0, 1500) // more than one window

@@ -15,10 +15,12 @@ import (
 
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 // Rounds are covered if and only if every probe that was answered has arrived. A probe that timed out may arrive or not.
 func TestProbeTimeouts(t *testing.T) {
+	need.Time(t)
 	var (
 		mu                 sync.Mutex
 		random             *rand.Rand

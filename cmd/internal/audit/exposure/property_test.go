@@ -76,7 +76,11 @@ func TestExposureAgreesWithModel(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			states := map[State]int{}
-			for seed := range uint64(800) {
+			seeds, isExhaustive := uint64(40), need.Exhaustive(t)
+			if isExhaustive {
+				seeds = 800
+			}
+			for seed := range seeds {
 				w := newWorld(seed, c.isSubject)
 				mixed := slices.Concat(w.events, w.events[:w.IntN(len(w.events))])
 				w.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
@@ -98,6 +102,9 @@ func TestExposureAgreesWithModel(t *testing.T) {
 				}
 				w.checkOtherCluster(t, seed, c.subject)
 				w.checkAllClear(t, seed, pick(w, c.subject, c.subject, Subject{User: pick(w, "Jane", "jnae", "oidc:jane")}))
+			}
+			if !isExhaustive { // too few worlds to reach every state
+				return
 			}
 			for state := range stateTexts {
 				if state == LoginUnknown { // it needs a log without reads of credentials

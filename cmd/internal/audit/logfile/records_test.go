@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 )
 
 func TestStreamCrossesItsWindow(t *testing.T) {
@@ -144,6 +145,7 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 }
 
 func TestNestedArchivesShareOneLimit(t *testing.T) {
+	need.Time(t)
 	archive := func(name, content string, files int) string {
 		var text strings.Builder
 		writer := zip.NewWriter(&text)
