@@ -35,6 +35,7 @@ type options struct {
 	burst        time.Duration // the longer of its two bursts
 	flood        time.Duration // how long the scenario of that name floods
 	profiles     string        // directory for CPU profiles; empty: none are taken
+	earlierAudit string
 }
 
 // A bencher holds what the scenarios share.

@@ -32,6 +32,7 @@ func main() {
 	flag.DurationVar(&o.burst, "burst", 15*time.Minute, "how long the longer burst of the scenario of that name lasts; the other lasts a tenth")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
+	flag.StringVar(&o.earlierAudit, "earlier-audit", "", "path of an earlier release's mintlog-audit, as a second baseline in the wholog scenario")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "bench: unexpected argument %q: select scenarios with -run\n", flag.Arg(0))

@@ -22,11 +22,12 @@ import (
 )
 
 const (
-	whoLogEvents = 500_000
-	whoLogRounds = 5
-	slowRounds   = 3  // against a baseline that takes seconds
-	secretEvery  = 20 // lines, of which one is a Secret event
-	whoLogUser   = "dev07@example.org"
+	whoLogEvents  = 500_000
+	whoLogRounds  = 5
+	slowRounds    = 3  // against a baseline that takes seconds
+	releaseRounds = 21 // against an earlier release, which differs by little
+	secretEvery   = 20 // lines, of which one is a Secret event
+	whoLogUser    = "dev07@example.org"
 	// whoLogFilter selects what "who secret/orders-db -n tenant-acme" does, without merging stages or folding repeats.
 	whoLogFilter = `select(.objectRef.resource == "secrets" and (.objectRef.namespace // "tenant-acme") == "tenant-acme"
 		and (.objectRef.name // "orders-db") == "orders-db") | [.requestReceivedTimestamp, .verb, .user.username, .impersonatedUser.username]`
@@ -231,6 +232,13 @@ func (b *bencher) whoLog(ctx context.Context) (figures []figure, failed error) {
 		}
 		figures = append(figures, figure{what, ms(elapsed[0]), ms(elapsed[1]), ratio(elapsed[0], elapsed[1]), c.goal},
 			figure{"the same, CPU time", ms(cpu[0]), ms(cpu[1]), ratio(cpu[0], cpu[1]), "-"})
+		if b.options.earlierAudit == "" {
+			continue
+		}
+		if elapsed, _, err = compareRuns(ctx, releaseRounds, "get", c.ours, slices.Concat([]string{b.options.earlierAudit}, c.ours[1:])); err != nil {
+			return figures, errors.Join(failed, err)
+		}
+		figures = append(figures, figure{"the same, elapsed; baseline: the earlier release", ms(elapsed[0]), ms(elapsed[1]), ratio(elapsed[0], elapsed[1]), "≤ 1"})
 	}
 	for _, c := range []struct {
 		what, want string
