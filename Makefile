@@ -55,6 +55,7 @@ lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 
 generate: ## regenerate API code, dashboards, reference pages and version numbers
 	./mint/api/generate.sh
+	cp deploy/nats/accounts.conf store/stream/
 	go -C deploy/dashboards/generator run . ../mintlog
 	MINTLOG_GENERATE=1 go test -vet=off -count=1 -p 1 -run '^TestGenerated' ./cmd/... ./store/attribution/logsql ./test/framework/reference
 

@@ -21,11 +21,11 @@ const module = "github.com/mintlog/mintlog/"
 
 // forbidden are the imports that no package of a room may have, directly or through others.
 var forbidden = map[string][]string{
-	"mint":      {module + "ingest", module + "projector", module + "cmd"},
-	"ingest":    {module + "mint", module + "projector", module + "cmd", "k8s.io/"},
-	"projector": {module + "mint", module + "ingest", module + "cmd"},
-	"store":     {module + "mint", module + "ingest", module + "projector", module + "cmd", "k8s.io/", "sigs.k8s.io/"},
-	"internal":  {module + "mint", module + "ingest", module + "projector", module + "cmd"},
+	"mint":      {module + "ingest", module + "projector", module + "cmd", module + "deploy"},
+	"ingest":    {module + "mint", module + "projector", module + "cmd", module + "deploy", "k8s.io/"},
+	"projector": {module + "mint", module + "ingest", module + "cmd", module + "deploy"},
+	"store":     {module + "mint", module + "ingest", module + "projector", module + "cmd", module + "deploy", "k8s.io/", "sigs.k8s.io/"},
+	"internal":  {module + "mint", module + "ingest", module + "projector", module + "cmd", module + "deploy"},
 }
 
 // typesOnly may import apimachinery, and no server or client: the kubectl plugin is built from it.

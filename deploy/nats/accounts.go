@@ -1,4 +1,4 @@
-// Package nats embeds accounts.conf, so that the built-in stream enforces the same permissions as an external NATS.
+// Package nats embeds accounts.conf for programs that configure an external NATS.
 package nats
 
 import _ "embed"

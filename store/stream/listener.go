@@ -2,6 +2,7 @@ package stream
 
 import (
 	"crypto/tls"
+	_ "embed"
 	"fmt"
 	"net"
 	"regexp"
@@ -11,9 +12,13 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
-
-	natsconfig "github.com/mintlog/mintlog/deploy/nats"
 )
+
+// accountsConfig is a copy of deploy/nats/accounts.conf, so that the built-in stream enforces the same permissions as an
+// external NATS. "make generate" updates it.
+//
+//go:embed accounts.conf
+var accountsConfig string
 
 // A Listener opens the embedded server to other processes.
 type Listener struct {
@@ -56,7 +61,7 @@ var userPlaceholder = regexp.MustCompile(`nkey: @([A-Z]+)@`)
 
 // permittedUsers returns the users that have a key, with their permissions from accounts.conf.
 func permittedUsers(keys map[string]string) ([]*server.NkeyUser, error) {
-	text, names := natsconfig.Accounts(), map[string]string{}
+	text, names := accountsConfig, map[string]string{}
 	for name, key := range keys {
 		placeholder := "@" + strings.ToUpper(name) + "@"
 		switch {
