@@ -1,6 +1,6 @@
 // Package match decides which requests in the audit log can have made an entry of a ledger or a history. The projector
-// and verify have the ledger, with the audit ID and a digest of the caller. who and exposure have only the history that
-// the projector wrote. All of them use Entry.Relate. The events must concern the entry's account.
+// and verify have the ledger, with the audit ID and a digest of the caller. who and exposure have the history that the
+// projector wrote, and its join keys. All of them use Entry.Relate. The events must concern the entry's account.
 package match
 
 import (
@@ -34,6 +34,7 @@ type Entry struct {
 	Confirms func(username string) bool
 
 	// These come from the history.
+	ID, JoinKey    string // a server before 0.6.0 shows no key
 	By             string // empty if it names nobody
 	ImpersonatedBy string // also empty if several users' requests ran as By
 	Succeeded      bool   // it reports a 2xx response
@@ -76,7 +77,14 @@ func (entry Entry) Relate(e *event.Event) Relation {
 	return Exact
 }
 
+// JoinKey lets a reader of the audit log recognize the request of a history entry, without showing its audit ID to others.
+// The API documents its computation.
+func JoinKey(operationID, auditID string) string { return digest(operationID, auditID) }
+
 func (entry Entry) allowsAuditID(e *event.Event) bool {
+	if entry.JoinKey != "" {
+		return entry.JoinKey == JoinKey(entry.ID, e.AuditID)
+	}
 	hasLedger := entry.Confirms != nil || entry.AuditID != ""
 	return !hasLedger || entry.AuditID == e.AuditID
 }
@@ -97,14 +105,13 @@ func (entry Entry) isCaller(e *event.Event) bool {
 // Admits reports whether the projector can have written the entry's history for this request.
 func (entry Entry) Admits(e *event.Event) bool {
 	otherResponse := entry.Succeeded && e.Outcome() == event.Indeterminate
-	if otherResponse || !e.Eligible() {
+	otherTime := !entry.Skewed && !CouldCommitAt(e, entry.At)
+	if otherResponse || otherTime || !e.Eligible() {
 		return false
 	}
 	switch entry.Relate(e) {
-	case Exact, CallerReceived:
+	case Exact, CallerReceived, Skewed:
 		return true
-	case Skewed:
-		return entry.Skewed
 	case OtherReceived:
 		return entry.isImpersonatorsReception(e)
 	}
@@ -140,5 +147,5 @@ func (entry Entry) RestsOn(e *event.Event) bool {
 
 // StoredBy reports whether a Secret write can be the entry's commit.
 func (entry Entry) StoredBy(write *event.Event) bool {
-	return entry.allowsAuditID(write) && CouldStore(write, entry.At)
+	return CouldStore(write, entry.At) && entry.allowsAuditID(write)
 }

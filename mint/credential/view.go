@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/informers"
@@ -192,6 +193,9 @@ func (v viewer) operations(book ledger.Ledger, written history.History) []v1alph
 	for _, entry := range newest {
 		o := v1alpha1.Operation{
 			ID: entry.ID, Revision: entry.Revision, Operation: string(entry.Operation), At: metav1.NewMicroTime(entry.At), Logged: entry.Logged,
+		}
+		if !entry.Operation.ByPlatform() {
+			o.JoinKey = match.JoinKey(entry.ID, entry.AuditID)
 		}
 		match, ok := matched[entry.ID]
 		if ok && match.Revision == entry.Revision && book.Confirms(entry, match.By) {

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/gap"
@@ -75,8 +76,10 @@ func TestTheViewJoinsWhatTheProjectorWroteWithTheLedger(t *testing.T) {
 	require.Len(t, c.Status.History, 2)
 	assert.Equal(t, v1alpha1.Operation{
 		ID: entryID, Revision: 2, Operation: "Mint", At: metav1.NewMicroTime(minted), By: "jane", Attribution: "AuditLog", Response: "Success",
+		JoinKey: match.JoinKey(entryID, "a1"),
 	}, c.Status.History[0])
 	assert.Equal(t, "Platform", c.Status.History[1].Attribution)
+	assert.Empty(t, c.Status.History[1].JoinKey)
 	assert.Empty(t, c.Status.Findings)
 }
 

@@ -735,6 +735,13 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 							Format:      "",
 						},
 					},
+					"joinKey": {
+						SchemaProps: spec.SchemaProps{
+							Description: "Identifies the operation's request to a reader of the audit log: the first 16 bytes, in hexadecimal, of the SHA-256 of id and the request's audit ID, each preceded by its length and a colon. Clients can choose audit IDs, so also compare the user. Absent if the operation had no request.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 				},
 				Required: []string{"id", "revision", "operation", "at", "attribution"},
 			},

@@ -239,6 +239,11 @@ type Operation struct {
 	// may not have received the password; mint again if it is needed. Absent if the operation is not attributed.
 	// +optional
 	Response string `json:"response,omitempty"`
+	// Identifies the operation's request to a reader of the audit log: the first 16 bytes, in hexadecimal, of the SHA-256
+	// of id and the request's audit ID, each preceded by its length and a colon. Clients can choose audit IDs, so also
+	// compare the user. Absent if the operation had no request.
+	// +optional
+	JoinKey string `json:"joinKey,omitempty"`
 }
 
 // FindingNotServed is not about the log: the platform's definition of the application's kind is
