@@ -109,9 +109,8 @@ func (c *Comparison) missing(change *attribution.Change, id string, revision int
 
 // doubted returns a change as it reads in uncovered time.
 func doubted(change attribution.Change) *attribution.Change {
-	if change.InGap = true; change.Effect == attribution.EffectFailed {
-		change.Effect = attribution.EffectUnknown
-	}
+	change.InGap = true
+	change.Corroborate(attribution.Corroboration{Uncovered: true})
 	return &change
 }
 
@@ -139,7 +138,7 @@ func (c *Comparison) describes(s *Stored, id string, change *attribution.Change)
 		return true
 	}
 	by040 := *change
-	by040.Effect = attribution.EffectDone
+	by040.Corroborate(attribution.Corroboration{Attributed: true}) // it took any commit for proof of the user
 	return change.Presumed() && says(&by040)
 }
 

@@ -68,15 +68,11 @@ func timeOf(e *event.Event) string {
 	return e.RequestReceivedTimestamp.UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano)
 }
 
-func render(cluster string, change *attribution.Change, id string, revision int) Row {
-	c, e := *change, &change.Event
-	if c.Class.Outcome == attribution.Succeeded && c.Effect == attribution.EffectDryRun {
-		c.Effect = attribution.EffectDone // only a write at any later time shows that, and a row depends on nearby events alone
-	}
-	what := c.Describe()
-	switch {
-	case c.MayBeDryRun():
-		what, c.Effect = what+" (or a dry run)", attribution.EffectUnknown
+func render(cluster string, c *attribution.Change, id string, revision int) Row {
+	e, what, effect := &c.Event, c.Describe(), c.Effect
+	switch alone := attribution.NewChange(c.Record); {
+	case alone.MayBeDryRun(): // only a write at any later time tells, and a row depends on nearby events alone
+		what, effect = alone.Describe()+" (or a dry run)", attribution.EffectUnknown
 	case c.Effect == attribution.EffectDryRun:
 		what = c.Class.Kind().Wording().Attempt + " was a dry run"
 	}
@@ -84,9 +80,9 @@ func render(cluster string, change *attribution.Change, id string, revision int)
 	r := Row{
 		"_time": timeOf(e), "log_source": Source, "version": Version, "cluster": cluster, "change_id": id, "revision": strconv.Itoa(revision),
 		"namespace": limit(namespace), "credential": limit(cmp.Or(credential, "*")), "audit_id": limit(e.AuditID),
-		"operation": strings.ToLower(c.What()), "kind": string(c.Class.Kind()), "effect": string(c.Effect),
+		"operation": strings.ToLower(c.What()), "kind": string(c.Class.Kind()), "effect": string(effect),
 	}
-	by := r.addSender(&c)
+	by := r.addSender(c)
 	r["_msg"] = word(r["namespace"]) + "/" + word(r["credential"]) + ": " + what + ", by " + by
 	if revision > 1 {
 		r["_msg"] = "Correction: " + r["_msg"]

@@ -15,13 +15,6 @@ func (c *Coverage) ShowsAbsence(e *event.Event, watermark time.Time, deadline ti
 	return !isMissing && !AwaitsWatermark(e, watermark, deadline)
 }
 
-// ShowsRequests reports whether the source has the final event of every request that can have made a ledger entry of
-// that time. Otherwise the only request that fits the entry need not be its own.
-func (c *Coverage) ShowsRequests(entryAt, watermark time.Time) bool {
-	_, isMissing := c.Explain(entryAt.Add(-attribution.CommitAfter), entryAt.Add(attribution.CommitBefore))
-	return !isMissing && !InTransit(entryAt.Add(ledger.RequestLimit), watermark)
-}
-
 // AwaitsWatermark reports whether the commit of a request, or the request of a commit, can lie after the watermark at
 // which an answer ends. A shorter attribution deadline bounds how much later that is expected.
 func AwaitsWatermark(e *event.Event, watermark time.Time, deadline time.Duration) bool {

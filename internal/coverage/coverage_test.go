@@ -79,8 +79,6 @@ func TestLacking(t *testing.T) {
 		events  []event.Event
 		lacking []int64
 	}{
-		"one row for two quick mints":   {[]Entry{mint(3, 1, "jane"), mint(2, 0, "jane")}, []event.Event{request(0, "jane", 201)}, []int64{3}},
-		"clocks four seconds apart":     {[]Entry{mint(3, 8, "jane"), mint(2, 4, "jane")}, []event.Event{request(4, "jane", 201), request(0, "jane", 201)}, nil},
 		"another user":                  {[]Entry{mint(2, 0, "root")}, []event.Event{request(0, "jane", 201)}, []int64{2}},
 		"a refused request":             {[]Entry{mint(2, 0, "jane")}, []event.Event{request(0, "jane", 403)}, []int64{2}},
 		"only the commit, attributed":   {[]Entry{mint(2, 0, "jane")}, []event.Event{commit}, []int64{2}},

@@ -16,67 +16,12 @@ import (
 // An Entry is an operation in the ledger or the history of one account.
 type Entry match.Entry
 
-// Match returns, for each entry, the index of the event that records it, or -1. The events must concern the entries'
-// account. An event records at most one entry, so without audit IDs the caller must pass one event per request, and no
-// Secret writes except commits that have no request. Requests that an entry names are paired first. Successful requests are
-// preferred, then the nearest in time.
-func Match(entries []Entry, events []event.Event) []int {
-	matched, owner := slices.Repeat([]int{-1}, len(entries)), map[int]int{}
-	extendMatch(matched, owner, entries, events, match.Entry.Names)
-	extendMatch(matched, owner, entries, events, match.Entry.RestsOn)
-	return matched
-}
-
-// extendMatch finds events for the entries that have none. owner is the inverse of matched.
-func extendMatch(matched []int, owner map[int]int, entries []Entry, events []event.Event, fits func(match.Entry, *event.Event) bool) {
-	type candidate struct {
-		entry, event int
-		outcome      event.Outcome
-		distance     time.Duration
-	}
-	var candidates []candidate
-	for i := range entries {
-		for j := range events {
-			if e := &events[j]; fits(match.Entry(entries[i]), e) {
-				candidates = append(candidates, candidate{i, j, e.Outcome(), e.RequestReceivedTimestamp.Sub(entries[i].At).Abs()})
-			}
-		}
-	}
-	slices.SortStableFunc(candidates, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(b.outcome, a.outcome), cmp.Compare(a.distance, b.distance))
-	})
-	for _, c := range candidates {
-		if _, taken := owner[c.event]; !taken && matched[c.entry] < 0 {
-			matched[c.entry], owner[c.event] = c.event, c.entry
-		}
-	}
-	// With clocks that differ, the nearest event may be another entry's only one.
-	var reassign func(entry int, tried map[int]bool) bool
-	reassign = func(entry int, tried map[int]bool) bool {
-		for _, c := range candidates {
-			if c.entry != entry || tried[c.event] {
-				continue
-			}
-			tried[c.event] = true
-			if other, taken := owner[c.event]; !taken || reassign(other, tried) {
-				matched[entry], owner[c.event] = c.event, entry
-				return true
-			}
-		}
-		return false
-	}
-	for i := range entries {
-		if matched[i] < 0 {
-			reassign(i, map[int]bool{})
-		}
-	}
-}
-
-// Lacking returns the mints and revokes among the entries that none of the events records. See Match.
+// Lacking returns the mints and revokes among a ledger's entries that none of its account's events records.
 func Lacking(entries []Entry, events []event.Event) (lacking []Entry) {
-	for i, index := range Match(entries, events) {
-		if index < 0 && !entries[i].Operation.ByPlatform() {
-			lacking = append(lacking, entries[i])
+	for _, entry := range entries {
+		isRecorded := slices.ContainsFunc(events, func(e event.Event) bool { return match.Entry(entry).RestsOn(&e) })
+		if !isRecorded && !entry.Operation.ByPlatform() {
+			lacking = append(lacking, entry)
 		}
 	}
 	return lacking

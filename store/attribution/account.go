@@ -27,12 +27,14 @@ type Operation struct {
 	By, ImpersonatedBy string // empty if unattributed
 	ResponseUnknown    bool
 	Skewed             bool // At does not agree with the audit log
+	// ID and JoinKey are those of the API. Without a key, any request of the same user at about that time fits the entry.
+	ID, JoinKey string
 }
 
 func (o Operation) entry() match.Entry {
 	return match.Entry{
 		Operation: o.Operation, At: o.At, By: o.By, ImpersonatedBy: o.ImpersonatedBy,
-		Succeeded: o.By != "" && !o.ResponseUnknown, Skewed: o.Skewed,
+		Succeeded: o.By != "" && !o.ResponseUnknown, Skewed: o.Skewed, ID: o.ID, JoinKey: o.JoinKey,
 	}
 }
 
@@ -44,57 +46,39 @@ func (c *Change) isUnannotatedDeletion() bool {
 	return c.Class.Action == ActionDelete && c.Class.Origin == OriginUser && c.Event.Annotations[event.PasswordWrittenAnnotation] == ""
 }
 
-func (c *Change) dependsOnAccount() bool {
-	_, ours := c.Event.Operation()
+// readAccount gives a request, a commit or a deletion the current state of its account.
+func (j *Joiner) readAccount(c *Change) {
+	_, isRequest := c.Event.Operation()
 	kind := c.Class.Kind()
-	return c.Effect != EffectRefused && c.Effect != EffectDryRun && (ours || kind == KindDelete || kind == KindBulkDelete)
-}
-
-// correct adds what the account shows about a request or a deletion.
-func (a *Account) correct(c *Change, logsCommits bool) {
-	if c.Class.IsRequest() {
-		a.addHistory(c, logsCommits)
-	} else {
-		c.evidence.survived = a.survived(c)
+	isCommit, isDeletion := kind == KindCommit && c.Class.Outcome == Succeeded, kind == KindDelete || kind == KindBulkDelete
+	if isRequest || isCommit || isDeletion {
+		c.account = j.options.Account(&c.Event)
 	}
-	c.decide()
-}
-
-func (a *Account) addHistory(c *Change, logsCommits bool) {
-	var found, attributed, unattributed bool
-	for _, o := range a.Operations {
-		entry := o.entry()
-		if !entry.Admits(&c.Event) {
-			continue
-		}
-		found = true
-		if o.By == "" {
-			unattributed = true
-		} else if o.ResponseUnknown && entry.Names(&c.Event) {
-			attributed = true
-		}
+	switch {
+	case c.account == nil:
+	case isDeletion:
+		c.survived = c.account.survived(c)
+	default:
+		j.claimEntries(c)
 	}
-	mayHaveCommit := c.Commit != nil || c.uncertainCommit || c.contested || !logsCommits
-	c.evidence.named, c.evidence.unattributed = attributed && mayHaveCommit, unattributed
-	c.evidence.unlisted, c.evidence.awaitsEvent = !found && a.shouldList(c), a.awaitsEvent(c.Class.Action)
 }
 
-// awaitsEvent reports whether the newest operation is of this kind and unattributed. If the clocks differ, a request at
-// any time may be its own.
-func (a *Account) awaitsEvent(action Action) bool {
-	return len(a.Operations) > 0 && Action(a.Operations[0].Operation) == action && a.Operations[0].By == ""
-}
-
-// shouldList reports whether the history would list a completed request. A restore removes the newest operations and
-// keeps older ones, which a recreated account does not have. An unsigned request without a commit may never have been
-// done, and a request known only from its reception may have run as another user.
-func (a *Account) shouldList(c *Change) bool {
-	if c.Signature == Unsigned && c.Commit == nil || c.Class.Outcome == Received {
+// wouldList reports whether a completed request would fit an entry of the history. A restore removes the newest
+// operations and keeps older ones, which a recreated account does not have.
+func (a *Account) wouldList(c *Change) bool {
+	mayBeForged := c.Signature == Unsigned && c.Commit == nil
+	if a == nil || c.recent || mayBeForged {
 		return false
 	}
-	return slices.ContainsFunc(a.Operations, func(o Operation) bool {
-		return !o.Skewed && Follows(&c.Event, o.At) || o.Operation.ByPlatform() && c.AccountUID() == a.UID
-	})
+	precedes := func(o Operation) bool {
+		isSeed := o.Operation.ByPlatform() && c.AccountUID() == a.UID
+		return isSeed || !o.Skewed && Follows(&c.Event, o.At)
+	}
+	mayHide := func(o Operation) bool { // the clocks may differ, or the request may have run as the entry's user
+		relation, awaitsEvent := o.entry().Relate(&c.Event), o == a.Operations[0] && o.By == ""
+		return relation == match.OtherReceived || relation == match.Skewed && awaitsEvent
+	}
+	return slices.ContainsFunc(a.Operations, precedes) && !slices.ContainsFunc(a.Operations, mayHide)
 }
 
 // survived reports whether the account is the one that a deletion was for.

@@ -22,9 +22,7 @@ func TestClockSkewIsNotARestore(t *testing.T) {
 		"a later operation by a slow clock":   {Operation{Operation: ledger.Revoke, At: earlier, Skewed: true}, EffectDone},
 		"its own entry, not yet found skewed": {Operation{Operation: ledger.Mint, At: earlier}, EffectDone},
 	} {
-		change := NewChange(Record{Event: e, Class: Classify(&e, Identities{})})
-		(&Account{Operations: []Operation{c.newest}}).correct(change, true)
-		assert.Equal(t, c.want, change.Effect, name)
+		assert.Equal(t, c.want, join(t, withOperations(c.newest), records("", e))[0].Effect, name)
 	}
 }
 
@@ -45,11 +43,9 @@ func TestAccountMatching(t *testing.T) {
 		"the entry is a successful request": {aborted, Operation{By: "jane"}, EffectFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			change := NewChange(Record{Event: c.request, Class: Classify(&c.request, Identities{})})
-			change.contested = true
 			c.newest.Operation, c.newest.At = ledger.Mint, at
-			(&Account{Operations: []Operation{c.newest, {Operation: ledger.Create, At: at.Add(-time.Hour)}}}).correct(change, true)
-			assert.Equal(t, c.want, change.Effect)
+			o := withOperations(c.newest, Operation{Operation: ledger.Create, At: at.Add(-time.Hour)})
+			assert.Equal(t, c.want, join(t, o, records("", c.request))[0].Effect)
 		})
 	}
 }

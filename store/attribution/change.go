@@ -32,7 +32,7 @@ type Effect string
 const (
 	EffectDone    Effect = "Done"
 	EffectUnknown Effect = "Unknown" // the response proves nothing, and the log may be incomplete
-	EffectFailed  Effect = "Failed"  // the response proves nothing, and the complete log has no commit
+	EffectFailed  Effect = "Failed"  // the response proves nothing, and the complete log or history has no commit
 	EffectRefused Effect = "Refused"
 	EffectDryRun  Effect = "DryRun"
 	EffectUndone  Effect = "Undone" // done, but the account has since been restored to an earlier state
@@ -52,17 +52,20 @@ type Change struct {
 	InGap bool
 	// Contradicted is set if an unsigned record disagreed with this signed one and was ignored.
 	Contradicted bool
+	// OperationID identifies the entry of the account's history that the change made, and with it the user that a
+	// RequestReceived event does not show. It is empty if no entry is known to be the change's.
+	OperationID string
 
-	claimed         bool // another change stands for it, as its request or as a better copy
-	contested       bool // several inconclusive requests could own one commit
-	uncertainCommit bool // mintlog tried to commit it, with an unknown result
-	evidence        evidence
+	claimed bool // another change stands for it, as its request or as a better copy
+	account *Account
+	claims  []*claim
+	evidence
 }
 
 // NewChange returns the change that one record describes by itself.
 func NewChange(r Record) *Change {
 	c := &Change{Record: r}
-	c.decide()
+	c.Effect = c.decide()
 	return c
 }
 

@@ -1,76 +1,57 @@
 package attribution
 
-// evidence is what is known about a change beyond its own record. The Joiner, an Account and a reader each add facts to
-// it. Only decide turns them into an Effect.
+import "github.com/mintlog/mintlog/internal/match"
+
+// evidence is what is known about a change beyond its own record and its Commit.
 type evidence struct {
-	// From the log.
-	committed      bool // it has a commit that confirms its user, and that no other request can own
-	presumed       bool // no other request can own its commit, which does not confirm its user
-	otherSender    bool // the commit that it can own was made for its user, but with another credential or address
-	neverCommitted bool // it is complete, and has no commit
-	writtenLater   bool // a newer change wrote the same Secret
+	contested       bool               // several inconclusive requests could own one commit
+	uncertainCommit bool               // mintlog tried to commit it, with an unknown result
+	confirmation    match.Confirmation // what the commit that it can own says about its sender
+	history         listing
+	covered         bool // the source would have its commit
 
-	// From the account.
-	accountLags  bool // it may not show the change yet
-	named        bool // an entry names this request, and the log does not speak against it
-	unattributed bool // an entry that names nobody may be this request's
-	unlisted     bool // the history would list the request if it was done, and does not
-	awaitsEvent  bool // the newest entry may be this request's, if the clocks differ
-	survived     bool // the account is the one that a deletion was for
-
-	corroborated bool // an entry can fit several requests, so the word of a reader that has seen them all counts instead
-	Corroboration
+	outlived bool // the Secret was written or seen after the change
+	survived bool // the account is the one that a deletion was for
+	recent   bool // the account may not show the change yet
 }
 
-// A Corroboration is what a reader learns about a request by comparing its whole listing with the account's history and
-// with the coverage of its source.
-type Corroboration struct {
-	Listed     bool // an entry of the history is this request's
-	Attributed bool // that entry names a user
-	Uncovered  bool // the source may lack the request's commit
-}
+// A listing is what an account's history says about a request.
+type listing int
 
-// Corroborate decides the Effect again, with what a reader has found out.
-func (c *Change) Corroborate(found Corroboration) {
-	c.evidence.Corroboration, c.evidence.corroborated = found, true
-	c.decide()
-}
+const (
+	historySilent  listing = iota // it was not read, or does not reach that time
+	historyOmits                  // it would list the request if that was done
+	historyMayList                // an entry fits, but names nobody or also fits another request
+	historyNames                  // an entry is this request's, and names its user
+)
 
-// Presumed reports whether a request of unknown effect is the only one in a complete log that can own a commit. That
-// is not evidence, but releases before 0.5.0 called such a request Done.
-func (c *Change) Presumed() bool { return c.Effect == EffectUnknown && c.evidence.presumed && !c.InGap }
-
-// decide sets the Effect from the record and the evidence. It never reads an earlier Effect.
-func (c *Change) decide() {
+// decide returns the effect of a change. It is the only function that does, and reads neither a clock nor an earlier Effect.
+func (c *Change) decide() Effect {
 	switch {
 	case c.Class.Outcome == Refused:
-		c.Effect = EffectRefused
+		return EffectRefused
 	case c.Class.Outcome == DryRun:
-		c.Effect = EffectDryRun
+		return EffectDryRun
 	case c.Class.IsRequest():
-		c.Effect = c.requestEffect()
-	default:
-		c.Effect = c.writeEffect()
+		return c.requestEffect()
 	}
+	return c.writeEffect()
 }
 
-// requestEffect returns the effect of a mint or a revoke.
+// requestEffect returns the effect of a mint or a revoke. ARCHITECTURE.md shows it as a table.
 func (c *Change) requestEffect() Effect {
-	e := &c.evidence
-	doneByLog := c.Class.Outcome == Succeeded || e.committed
-	lostByRestore := e.unlisted && !e.awaitsEvent && !e.accountLags
-	commitInDoubt := c.contested || c.uncertainCommit
-	ruledOutByHistory := commitInDoubt && e.unlisted && !c.Pending
-	namedAlone := e.named && !e.corroborated
-	doneByHistory := (namedAlone || e.Attributed) && !e.otherSender
+	isConfirmed := c.ownsCommit() && c.confirmation == match.Confirmed && !c.Pending // until then, a rival may arrive
+	doneByLog := c.Class.Outcome == Succeeded || isConfirmed
+	doneByHistory := c.history == historyNames && c.confirmation != match.OtherSender
+	neverCommitted := c.covered && !c.contested && !c.uncertainCommit
 	switch {
-	case doneByLog && lostByRestore:
+	case doneByLog && c.history == historyOmits:
 		return EffectUndone
 	case doneByLog, doneByHistory:
 		return EffectDone
-	case e.named, e.unattributed, e.Listed, e.Uncovered:
+	case c.Pending, c.ownsCommit(), c.history >= historyMayList:
 		return EffectUnknown
-	case e.neverCommitted, ruledOutByHistory:
+	case c.history == historyOmits, neverCommitted:
 		return EffectFailed
 	}
 	return EffectUnknown
@@ -78,18 +59,45 @@ func (c *Change) requestEffect() Effect {
 
 // writeEffect returns the effect of any other request, such as a write or a deletion of the Secret.
 func (c *Change) writeEffect() Effect {
-	e := &c.evidence
 	done := c.Class.Outcome == Succeeded && c.Class.Action != ActionDeleteUnknown
-	outlived := e.writtenLater || e.survived
 	switch {
-	case e.survived && c.Class.Kind() == KindBulkDelete:
+	case c.survived && c.Class.Kind() == KindBulkDelete:
 		return EffectMissed
 	case !done:
 		return EffectUnknown
-	case outlived && c.isUnannotatedDeletion():
+	case c.outlived && c.isUnannotatedDeletion():
 		return EffectDryRun
-	case e.survived && !e.accountLags:
+	case c.survived && !c.recent:
 		return EffectUndone
 	}
 	return EffectDone
+}
+
+func (c *Change) ownsCommit() bool { return c.Commit != nil && !c.contested }
+
+// A Corroboration is evidence about a request that its Joiner did not have.
+type Corroboration struct {
+	Listed     bool // an entry of the history is this request's
+	Attributed bool // that entry names a user
+	Uncovered  bool // the source may lack the request's commit
+}
+
+// Corroborate sets the Effect that the change has with other evidence.
+func (c *Change) Corroborate(found Corroboration) {
+	other := *c
+	switch {
+	case found.Attributed:
+		other.history = historyNames
+	case found.Listed, c.history == historyNames:
+		other.history = historyMayList
+	}
+	other.covered = c.covered && !found.Uncovered
+	c.Effect = other.decide()
+}
+
+// Presumed reports whether a request of unknown effect is the only one in a complete log that can own a commit. That
+// is not evidence, but releases before 0.5.0 called such a request Done.
+func (c *Change) Presumed() bool {
+	isSettled := !c.Pending && !c.InGap
+	return c.Effect == EffectUnknown && isSettled && c.ownsCommit() && c.confirmation != match.OtherSender
 }

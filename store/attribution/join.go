@@ -21,6 +21,8 @@ type JoinOptions struct {
 	Wanted func(*event.Event) bool
 	// Account returns the current state of an event's account, or nil if it is unknown or gone. It may be nil.
 	Account func(*event.Event) *Account
+	// Covers reports whether the source has all events that concern a request, apart from those in Gaps. Nil assumes so.
+	Covers func(request *event.Event) bool
 }
 
 // A Joiner turns records into changes: it merges the events of each request and pairs requests with their commits.
@@ -32,15 +34,14 @@ type Joiner struct {
 	merging []*Change // of the second that is being added, which follow waiting
 	second  int64
 	related map[requestKey][]*Change
-
-	logsCommits bool            // the log is seen to include mintlog's Secret writes
-	alive       map[string]bool // UIDs of Secrets that newer changes wrote
+	claims  map[entryKey]*claim // of the waiting changes
+	alive   map[string]bool     // UIDs of Secrets that newer changes wrote
 }
 
 // NewJoiner returns a Joiner that calls handle with each change, newest first.
 func NewJoiner(o JoinOptions, handle func(*Change) error) *Joiner {
 	o.Deadline = cmp.Or(o.Deadline, DefaultDeadline)
-	return &Joiner{options: o, handle: handle, related: map[requestKey][]*Change{}, alive: map[string]bool{}}
+	return &Joiner{options: o, handle: handle, related: map[requestKey][]*Change{}, claims: map[entryKey]*claim{}, alive: map[string]bool{}}
 }
 
 // Add takes the next record. Duplicates are harmless. It returns the handler's error.
@@ -59,8 +60,7 @@ func (j *Joiner) Add(r Record) error {
 		return nil
 	}
 	key := keyOf(&r.Event)
-	c := NewChange(r)
-	j.logsCommits = j.logsCommits || c.isCommit()
+	c := &Change{Record: r}
 	j.merging, j.related[key] = append(j.merging, c), append(j.related[key], c)
 	c.merge(j.related[key])
 	return nil
@@ -73,6 +73,9 @@ func (j *Joiner) endSecond() {
 		unwantedAttempt := !c.Event.Eligible() && !j.wants(c)
 		if !c.claimed && !unwantedAttempt {
 			j.waiting = append(j.waiting, c)
+			if j.options.Account != nil && c.Event.Eligible() && j.wants(c) {
+				j.readAccount(c)
+			}
 			continue
 		}
 		key := keyOf(&c.Event)
@@ -141,24 +144,22 @@ func (j *Joiner) emit() error {
 	if j.related[key] = j.related[key][1:]; len(j.related[key]) == 0 {
 		delete(j.related, key)
 	}
+	for _, entry := range c.claims {
+		if entry.changes[len(entry.changes)-1] == c {
+			delete(j.claims, entry.entryKey)
+		}
+	}
 	if c.claimed {
 		return nil
 	}
-	survived := j.alive[c.AccountUID()]
+	c.outlived = c.survived || j.alive[c.AccountUID()]
 	if uid := c.AccountUID(); uid != "" && c.Class.Outcome == Succeeded && c.Signature != Unsigned {
 		j.alive[uid] = true
 	}
 	if c.isNoise() || !j.wants(c) {
 		return nil
 	}
-	c.evidence.writtenLater = survived
 	j.conclude(c)
-	if j.options.Account != nil && c.dependsOnAccount() {
-		if account := j.options.Account(&c.Event); account != nil {
-			c.evidence.accountLags = j.options.Now.Sub(c.Event.StageTimestamp) < accountLag
-			account.correct(c, j.logsCommits)
-		}
-	}
 	return j.handle(c)
 }
 
@@ -168,21 +169,22 @@ func (c *Change) isNoise() bool {
 	return kind == KindHousekeeping || (c.ByPlatform() || kind == KindCommit) && c.Class.Outcome != Succeeded
 }
 
-// conclude adds what the log shows about the commit of a request. Until the deadline, a commit may still turn
-// out to belong to another request with the same audit ID.
+// conclude completes the evidence, and sets the effect and the entry of a change.
 func (j *Joiner) conclude(c *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
 	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
 	_, ours := c.Event.Operation()
-	settled := ours && !c.Pending && !c.contested
-	if settled && c.Commit != nil {
-		confirmation := match.Confirm(c.Commit, &c.Event)
-		c.evidence.committed = confirmation == match.Confirmed
-		c.evidence.presumed = confirmation == match.NoDigest || confirmation == match.Undecided
+	c.covered = ours && !c.InGap && (j.options.Covers == nil || j.options.Covers(&c.Event))
+	c.recent = j.options.Now.Sub(c.Event.StageTimestamp) < accountLag
+	var entry *Operation
+	c.history, entry = c.findEntry()
+	if c.Effect = c.decide(); entry == nil {
+		return
 	}
-	c.evidence.neverCommitted = settled && c.Commit == nil && !c.InGap && !c.uncertainCommit
-	c.decide()
+	if awaitsName := c.ownsCommit() && entry.By == ""; awaitsName || c.Effect == EffectDone {
+		c.OperationID = entry.ID
+	}
 }
 
 // pair joins c with its commit or its request, among the changes that share its key.
@@ -200,7 +202,9 @@ func (c *Change) pair(related []*Change) {
 			if rival.rank() != request.rank() || !rival.couldOwn(commit) {
 				continue
 			}
-			rival.evidence.otherSender = match.Confirm(&commit.Event, &rival.Event) == match.OtherSender
+			if !isUncertain || rival.confirmation != match.Confirmed { // any of several attempts may have been stored
+				rival.confirmation = match.Confirm(&commit.Event, &rival.Event)
+			}
 			if isUncertain {
 				rival.uncertainCommit = true
 			} else if rival != request {

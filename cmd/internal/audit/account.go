@@ -35,22 +35,21 @@ type Account struct {
 // An Entry is one operation of an account's history.
 type Entry struct {
 	coverage.Entry
-	ID                    string
-	ResponseUnknown       bool
 	Pending, Unattributed bool // it names no user yet, or for good
 	Disputed              bool // the audit log and the ledger disagree on its user
 	InGap                 bool
 }
 
-// ForJoin returns the account as a Joiner takes it, or nil if it is gone or being deleted.
+// ForJoin returns the account as a Joiner takes it, or nil if it is gone.
 func (a *Account) ForJoin() *attribution.Account {
-	if a == nil || a.Deleting {
+	if a == nil {
 		return nil
 	}
 	account := &attribution.Account{UID: a.UID, Created: a.Created}
 	for _, e := range a.Entries {
 		account.Operations = append(account.Operations, attribution.Operation{
-			Operation: e.Operation, At: e.At, By: e.By, ImpersonatedBy: e.ImpersonatedBy, ResponseUnknown: e.ResponseUnknown, Skewed: e.Skewed,
+			Operation: e.Operation, At: e.At, By: e.By, ImpersonatedBy: e.ImpersonatedBy, ResponseUnknown: !e.Succeeded, Skewed: e.Skewed,
+			ID: e.ID, JoinKey: e.JoinKey,
 		})
 	}
 	return account

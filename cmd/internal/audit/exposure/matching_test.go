@@ -8,6 +8,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -29,14 +30,21 @@ func TestMintMatching(t *testing.T) {
 	}{
 		"the same user":                     {jane, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, true},
 		"outer white space":                 {padded, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, true},
-		"a conflict hides the impersonator": {asJane, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, false},
+		"a conflict hides the impersonator": {asJane, audit.Entry{Entry: coverage.Entry{By: "jane"}}, true, true},
+		"the key of another request":        {jane, audit.Entry{Entry: coverage.Entry{By: "jane", JoinKey: match.JoinKey("a1", "other")}}, false, false},
+		"its own key":                       {jane, audit.Entry{Entry: coverage.Entry{By: "jane", JoinKey: match.JoinKey("a1", jane.AuditID)}}, true, true},
 		"a skewed entry":                    {auditlog.At(jane, received.Add(time.Hour)), audit.Entry{Entry: coverage.Entry{Skewed: true}}, true, false},
 		"a request to another API":          {otherAPI, audit.Entry{Entry: coverage.Entry{By: "jane"}}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.operation.Operation, c.operation.At = ledger.Mint, received
-			mints := []*attribution.Change{{Record: attribution.Record{Event: c.request}}}
-			p := &password{Collector: &Collector{aliases: map[string]bool{c.operation.By: true}}, mints: mints, myMints: mints}
+			c.operation.ID, c.operation.Succeeded = "a1", true
+			account := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Entries: []audit.Entry{c.operation}}
+			collector := &Collector{aliases: map[string]bool{c.operation.By: true}, accountEvents: []event.Event{c.request}}
+			all, err := collector.passwords([]*audit.Account{account}, attribution.Identities{})
+			assert.NoError(t, err)
+			p := all[object{Password, account.Namespace, account.Name}]
+			p.myMints = p.mints
 			p.subject.User = "someone else"
 			assert.Equal(t, c.minted, p.minted(c.operation))
 			if c.operation.By != "" {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/change"
-	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -28,7 +27,7 @@ type password struct {
 }
 
 func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identities) (map[object]*password, error) {
-	all := map[object]*password{}
+	all, histories := map[object]*password{}, map[object]*attribution.Account{}
 	get := func(key object) *password {
 		if all[key] == nil {
 			all[key] = &password{Collector: c, key: key}
@@ -36,7 +35,8 @@ func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identit
 		return all[key]
 	}
 	for _, a := range accounts {
-		get(object{Password, a.Namespace, a.Name}).account = a
+		key := object{Password, a.Namespace, a.Name}
+		get(key).account, histories[key] = a, a.ForJoin()
 	}
 	for _, sights := range []map[object]sight{c.seen, c.maybeSeen} {
 		for secret := range sights {
@@ -47,7 +47,11 @@ func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identit
 	}
 	c.addLogins(get)
 	// Without a time, the join never concludes from a missing commit that a request failed. The log may lack the commit.
-	return all, change.Changes(c.accountEvents, change.Query{}, own, attribution.JoinOptions{}, func(change *attribution.Change) error {
+	join := attribution.JoinOptions{Account: func(e *event.Event) *attribution.Account {
+		namespace, name := e.Account()
+		return histories[object{Password, namespace, name}]
+	}}
+	return all, change.Changes(c.accountEvents, change.Query{}, own, join, func(change *attribution.Change) error {
 		if namespace, name := change.Event.Account(); change.Effect != attribution.EffectRefused && change.Effect != attribution.EffectDryRun && name != "" {
 			get(object{Password, namespace, name}).addChange(change)
 		}
@@ -249,18 +253,12 @@ func (p *password) addReads(stored time.Time, add func(Action, string, time.Time
 
 // minted reports whether the subject requested an operation, according to the history or the log.
 func (p *password) minted(o audit.Entry) bool {
-	return p.subject.is(attribution.Actor{User: cmp.Or(o.ImpersonatedBy, o.By), ActingAs: o.By}) || requested(p.myMints, mintEntry(o).Admits)
+	mayBeMine := slices.ContainsFunc(p.myMints, func(c *attribution.Change) bool { return c.MayBe(o.ID) })
+	return mayBeMine || p.subject.is(attribution.Actor{User: cmp.Or(o.ImpersonatedBy, o.By), ActingAs: o.By})
 }
 
 // underAlias reports whether an operation has a username that the subject uses, and the log cannot say whose it was.
 func (p *password) underAlias(o audit.Entry) bool {
-	return (p.aliases[o.By] || p.aliases[o.ImpersonatedBy]) && !requested(p.mints, mintEntry(o).Names)
-}
-
-func requested(mints []*attribution.Change, matches func(*event.Event) bool) bool {
-	return slices.ContainsFunc(mints, func(c *attribution.Change) bool { return matches(&c.Event) })
-}
-
-func mintEntry(o audit.Entry) match.Entry {
-	return match.Entry{Operation: o.Operation, At: o.At, By: o.By, ImpersonatedBy: o.ImpersonatedBy, Skewed: o.Skewed}
+	hasRequest := slices.ContainsFunc(p.mints, func(c *attribution.Change) bool { return c.OperationID == o.ID })
+	return (p.aliases[o.By] || p.aliases[o.ImpersonatedBy]) && !hasRequest
 }

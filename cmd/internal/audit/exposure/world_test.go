@@ -8,6 +8,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -63,6 +64,7 @@ type modelWatch struct {
 
 // A world runs random requests, and keeps both the truth and what the sources would say.
 type world struct {
+	hasJoinKeys bool
 	*rand.Rand
 	isSubject func(sender) bool
 	now       time.Time
@@ -84,6 +86,7 @@ func newWorld(seed uint64, isSubject func(sender) bool) *world {
 		secrets: map[object]*modelSecret{}, accounts: map[object]*modelAccount{}, routes: map[object]bool{},
 		targets: map[string]*modelTarget{}, footholds: map[[2]string]bool{},
 	}
+	w.hasJoinKeys = seed%4 > 0
 	w.skew = time.Duration(w.IntN(9)-4) * time.Second
 	for _, namespace := range []string{"shop", "billing"} {
 		w.addTarget(namespace)
@@ -225,6 +228,9 @@ func (w *world) request(s sender, a *modelAccount, operation ledger.Operation) {
 
 func (w *world) store(a *modelAccount, operation ledger.Operation, by sender, v *value) {
 	o := audit.Entry{Entry: coverage.Entry{Operation: operation, At: w.now.Add(w.skew + 5*time.Millisecond), By: by.user}}
+	if o.ID = w.now.String(); w.hasJoinKeys {
+		o.JoinKey = match.JoinKey(o.ID, w.now.String())
+	}
 	if by.as != "" {
 		o.By, o.ImpersonatedBy = by.as, by.user
 	}

@@ -103,14 +103,12 @@ func entryOf(c *v1alpha1.Credential, o v1alpha1.Operation) audit.Entry {
 	return audit.Entry{
 		Entry: coverage.Entry{
 			Operation: ledger.Operation(o.Operation), Revision: o.Revision, At: o.At.Time, By: o.By, ImpersonatedBy: o.ImpersonatedBy,
-			Succeeded: o.Response == v1alpha1.ResponseSuccess, Skewed: hasFinding(c, history.FindingSkewed, o.Revision),
+			Succeeded: o.Response == v1alpha1.ResponseSuccess, Skewed: hasFinding(c, history.FindingSkewed, o.Revision), ID: o.ID, JoinKey: o.JoinKey,
 		},
-		ID:              o.ID,
-		ResponseUnknown: o.Response == v1alpha1.ResponseUnknown,
-		Pending:         o.Attribution == v1alpha1.AttributionPending,
-		Unattributed:    o.Attribution == v1alpha1.AttributionUnattributed,
-		Disputed:        hasFinding(c, history.FindingMismatch, o.Revision) || hasFinding(c, history.FindingConflict, o.Revision),
-		InGap:           hasFinding(c, history.FindingGap, o.Revision),
+		Pending:      o.Attribution == v1alpha1.AttributionPending,
+		Unattributed: o.Attribution == v1alpha1.AttributionUnattributed,
+		Disputed:     hasFinding(c, history.FindingMismatch, o.Revision) || hasFinding(c, history.FindingConflict, o.Revision),
+		InGap:        hasFinding(c, history.FindingGap, o.Revision),
 	}
 }
 

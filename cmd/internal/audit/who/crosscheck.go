@@ -1,15 +1,17 @@
 package who
 
-// A Checker compares a listing of password changes with the accounts' histories and with the coverage of its source. It
-// adds the changes that only a history has, and withdraws conclusions that need a complete log.
+// A Checker gives the join the accounts' histories and the coverage of its source. It then adds the changes that only a
+// history has, and reports their time as not covered.
 
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -28,8 +30,6 @@ type Row struct {
 	Entry *audit.Entry
 	// HistoryOnly is set if the source has no event for Entry. The Event is then made from Entry.
 	HistoryOnly bool
-
-	mayBeListed bool // an entry fits it, but may belong to another request
 }
 
 // CheckOptions say what the listing is compared with.
@@ -42,6 +42,8 @@ type CheckOptions struct {
 	Listed []*audit.Account
 	// Lookup returns the history of an account that the listing mentions, or nil. It is nil for log files.
 	Lookup func(namespace, credential string) *audit.Account
+	// Credential is the name in question, if any. A deletecollection is compared with that account.
+	Credential string
 	// Newest is the time after which the source has nothing, if that is known.
 	Newest time.Time
 	// Watermark is where the answer ends, if later events may be in transit.
@@ -50,11 +52,11 @@ type CheckOptions struct {
 	Deadline  time.Duration
 }
 
-// An account is a history with the changes that its entries may be.
+// An account is a history with what the listing has of its entries.
 type account struct {
 	*audit.Account
-	unresolved []*audit.Entry
-	rows       []*Row // that one of those may be
+	forJoin            *attribution.Account
+	hasRow, hasRequest map[string]bool // by operation ID; a request may fit an entry without being proven to be its own
 	// unbounded is the span of a lacking entry that is the oldest of a full history. Operations before it may be lacking too.
 	unbounded *coverage.Span
 }
@@ -91,14 +93,11 @@ func (c *Checker) inRange(at time.Time, earlier, later time.Duration) bool {
 }
 
 func (c *Checker) addHistory(h *audit.Account) {
-	a := &account{Account: h}
+	a := &account{Account: h, forJoin: h.ForJoin(), hasRow: map[string]bool{}, hasRequest: map[string]bool{}}
 	c.accounts[[2]string{h.Namespace, h.Name}] = a
 	for i := range h.Entries {
 		entry := &h.Entries[i]
-		if entry.Operation.ByPlatform() {
-			continue
-		}
-		if a.unresolved = append(a.unresolved, entry); c.inRange(entry.At, ledger.WriteBudget+ledger.ClockSkew, attribution.CommitAfter) {
+		if !entry.Operation.ByPlatform() && c.inRange(entry.At, ledger.WriteBudget+ledger.ClockSkew, attribution.CommitAfter) {
 			c.entries = append(c.entries, pendingEntry{a, entry})
 		}
 	}
@@ -110,10 +109,10 @@ func (c *Checker) sortEntries() {
 
 func (c *Checker) account(e *event.Event) *account {
 	namespace, credential := e.Account()
-	key := [2]string{namespace, credential}
+	key := [2]string{namespace, cmp.Or(credential, c.Credential)}
 	if _, known := c.accounts[key]; !known && c.Lookup != nil {
 		c.accounts[key] = nil
-		if h := c.Lookup(namespace, credential); h != nil {
+		if h := c.Lookup(namespace, key[1]); h != nil {
 			c.addHistory(h)
 			c.sortEntries()
 		}
@@ -121,15 +120,44 @@ func (c *Checker) account(e *event.Event) *account {
 	return c.accounts[key]
 }
 
+// JoinOptions returns the options with which the changes for Add must be joined.
+func (c *Checker) JoinOptions() attribution.JoinOptions {
+	return attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Covers: c.covers, Account: func(e *event.Event) *attribution.Account {
+		a := c.account(e)
+		if a == nil || a.Deleting && strings.HasPrefix(e.Verb, "delete") { // a finalizer delays the deletion
+			return nil
+		}
+		return a.forJoin
+	}}
+}
+
+// covers reports whether the source would have a request's commit. Without a join key, nothing shows that it also has every
+// other request that fits the same entry.
+func (c *Checker) covers(request *event.Event) bool {
+	var entries []audit.Entry
+	if a := c.known(request); a != nil {
+		entries = a.Entries
+	}
+	mayLackRival := slices.ContainsFunc(entries, func(entry audit.Entry) bool {
+		return entry.JoinKey == "" && match.Entry(entry.Entry).Admits(request)
+	})
+	beyondHistory := len(entries) == 0 || !entries[len(entries)-1].At.Before(request.RequestReceivedTimestamp)
+	mayLackCommit := request.Stage == event.RequestReceived && c.Lookup != nil && beyondHistory // as it lacks the final event
+	return !mayLackRival && !mayLackCommit && c.Coverage.ShowsAbsence(request, c.Watermark, c.Deadline)
+}
+
+// known returns the account of an event if it has been read, or nil.
+func (c *Checker) known(e *event.Event) *account {
+	namespace, credential := e.Account()
+	return c.accounts[[2]string{namespace, credential}]
+}
+
 // Add takes the next change. It returns the handler's error.
 func (c *Checker) Add(change *attribution.Change) error {
 	r := &Row{Change: change, ID: change.Event.Identity()}
 	at := r.at()
-	if _, isRequest := r.Event.Operation(); r.Event.Eligible() && (isRequest || r.Class.Kind() == attribution.KindCommit) {
-		near := func(entry *audit.Entry) bool { return entry.Skewed || entry.At.Sub(at).Abs() < Margin }
-		if a := c.account(&r.Event); a != nil && slices.ContainsFunc(a.unresolved, near) {
-			a.rows = append(a.rows, r)
-		}
+	if a := c.known(&r.Event); a != nil {
+		a.link(r)
 	}
 	c.latest = cmp.Or(c.latest, at)
 	c.insert(r)
@@ -138,6 +166,33 @@ func (c *Checker) Add(change *attribution.Change) error {
 		c.excludeUnbounded()
 	}
 	return err
+}
+
+// link notes which entry a row stands for. Without join keys, a row can fit several. It then gets none of their IDs, but
+// counts for one of them, so that no change is listed twice and a missing one is noticed.
+func (a *account) link(r *Row) {
+	counted := a.hasRequest
+	isChange := r.OperationID != "" || r.Effect == attribution.EffectDone
+	if isChange {
+		counted = a.hasRow
+	}
+	fits := func(entry audit.Entry) bool { return r.MayBe(entry.ID) && !a.hasRow[entry.ID] && !counted[entry.ID] }
+	i := slices.IndexFunc(a.Entries, func(entry audit.Entry) bool {
+		hasOnlyKey := entry.JoinKey != "" && entry.By == ""
+		return fits(entry) && (hasOnlyKey || match.Entry(entry.Entry).Names(&r.Event))
+	})
+	if i < 0 && isChange {
+		i = slices.IndexFunc(a.Entries, fits)
+	}
+	if i < 0 {
+		return
+	}
+	if counted[a.Entries[i].ID] = true; r.OperationID == "" {
+		return
+	}
+	if r.Entry = &a.Entries[i]; r.Class.Outcome == attribution.Received && r.Event.User.Username == r.Entry.ImpersonatedBy {
+		r.nameFromHistory()
+	}
 }
 
 // Flush passes on the remaining rows.
@@ -168,7 +223,7 @@ func (c *Checker) insert(r *Row) {
 // release looks for the entries after a time, and passes on the rows that no older entry can affect. A zero time is all.
 func (c *Checker) release(after time.Time) error {
 	for ; len(c.entries) > 0 && c.entries[0].At.After(after); c.entries = c.entries[1:] {
-		c.find(c.entries[0].account, c.entries[0].Entry)
+		c.addIfMissing(c.entries[0].account, c.entries[0].Entry)
 	}
 	if !after.IsZero() {
 		after = after.Add(attribution.CommitAfter)
@@ -176,7 +231,7 @@ func (c *Checker) release(after time.Time) error {
 	for len(c.rows) > 0 && (after.IsZero() || c.rows[0].at().After(after)) {
 		r := c.rows[0]
 		c.rows = c.rows[1:]
-		c.conclude(r)
+		c.compareWithSpans(r)
 		if !c.inRange(r.at(), 0, 0) {
 			continue
 		}
@@ -187,19 +242,17 @@ func (c *Checker) release(after time.Time) error {
 	return nil
 }
 
-// find links an entry with its row, or adds a row for it.
-func (c *Checker) find(a *account, entry *audit.Entry) {
-	cause, explained := c.Coverage.Explain(entry.At, entry.At)
-	r, isUnproven := a.resolve(entry, c.Coverage.ShowsRequests(entry.At, c.Watermark))
-	if r != nil {
-		r.Entry = entry
+// addIfMissing adds a row for an entry that has none.
+func (c *Checker) addIfMissing(a *account, entry *audit.Entry) {
+	if a.hasRow[entry.ID] {
 		return
 	}
+	cause, explained := c.Coverage.Explain(entry.At, entry.At)
 	if entry.Skewed && !explained { // its row may be at any time, also outside the range
 		return
 	}
 	c.insert(c.rowOf(a.Account, entry))
-	mayBeArchived := isUnproven && !explained
+	mayBeArchived := a.hasRequest[entry.ID] && !explained
 	if mayBeArchived || coverage.InTransit(entry.At, c.Watermark) {
 		return
 	}
@@ -241,39 +294,15 @@ func (r *Row) nameFromHistory() {
 	}
 }
 
-// conclude adds what a row's entry and the coverage of its time show.
-func (c *Checker) conclude(r *Row) {
-	if r.HistoryOnly {
-		return
-	}
-	at := r.at()
-	namespace, credential := r.Event.Account()
-	a := c.accounts[[2]string{namespace, credential}]
-	isCovered := c.Coverage.ShowsAbsence(&r.Event, c.Watermark, c.Deadline)
+// compareWithSpans marks a commit whose request may be in a missing span, and bounds a span by the change before it.
+func (c *Checker) compareWithSpans(r *Row) {
 	if r.Class.Kind() == attribution.KindCommit {
-		r.InGap = r.InGap || !isCovered
+		r.InGap = r.InGap || !c.Coverage.ShowsAbsence(&r.Event, c.Watermark, c.Deadline)
 	}
-	if !r.Class.IsRequest() {
-		return
-	}
-	onlyReceived := r.Class.Outcome == attribution.Received // its final event is missing, so its commit may be too
-	beyondHistory := onlyReceived && c.Lookup != nil && !a.reaches(at)
-	attributed := r.Entry != nil && r.Entry.By != ""
-	r.Corroborate(attribution.Corroboration{
-		Listed: r.Entry != nil || r.mayBeListed, Attributed: attributed,
-		Uncovered: beyondHistory || !isCovered,
-	})
-	if attributed && onlyReceived && r.Event.User.Username == r.Entry.ImpersonatedBy {
-		r.nameFromHistory()
-	}
-	if a != nil && a.unbounded != nil && r.Effect == attribution.EffectDone && at.Before(a.unbounded.From) {
-		a.unbounded.From = at
+	isArchived := r.Class.IsRequest() && r.Effect == attribution.EffectDone && !r.HistoryOnly
+	if a := c.known(&r.Event); isArchived && a != nil && a.unbounded != nil && r.at().Before(a.unbounded.From) {
+		a.unbounded.From = r.at()
 		c.Coverage.Exclude(*a.unbounded)
 		a.unbounded = nil
 	}
-}
-
-// reaches reports whether the history would list an operation of that time.
-func (a *account) reaches(at time.Time) bool {
-	return a != nil && len(a.Entries) > 0 && a.Entries[len(a.Entries)-1].At.Before(at)
 }

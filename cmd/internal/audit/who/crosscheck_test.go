@@ -13,6 +13,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -45,12 +46,27 @@ func commit(at int) event.Event {
 	return auditlog.Write(mint(at, 201), 0, auditlog.MintServer, "update")
 }
 
+// entry is the operation that the mint of the same second made.
 func entry(revision int64, at int, by string) audit.Entry {
-	return audit.Entry{ID: fmt.Sprint(revision), Entry: coverage.Entry{Operation: ledger.Mint, Revision: revision, At: second(at), By: by, Succeeded: by != ""}}
+	return madeBy(at, audit.Entry{Entry: coverage.Entry{ID: fmt.Sprint(revision), Operation: ledger.Mint, Revision: revision, At: second(at), By: by, Succeeded: by != ""}})
+}
+
+func madeBy(mintAt int, e audit.Entry) audit.Entry {
+	e.JoinKey = match.JoinKey(e.ID, mint(mintAt, 201).AuditID)
+	return e
+}
+
+// withoutKeys returns entries as a server before 0.6.0 shows them.
+func withoutKeys(entries ...audit.Entry) []audit.Entry {
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].JoinKey = ""
+	}
+	return entries
 }
 
 func TestChecker(t *testing.T) {
-	impersonated, skewed := entry(1, 100, "mira"), entry(1, 700, "")
+	impersonated, skewed := entry(1, 100, "mira"), madeBy(100, entry(1, 700, ""))
 	impersonated.ImpersonatedBy, skewed.Skewed = "jane", true
 	throughRoot, timedOut := entry(2, 100, "jane"), entry(2, 100, "jane")
 	throughRoot.ImpersonatedBy, timedOut.Succeeded = "root", false
@@ -79,7 +95,7 @@ func TestChecker(t *testing.T) {
 		},
 		"a failure and its lost retry": {
 			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, "jane"), seeded},
-			rows: "102 Done jane (history), 100 Unknown jane", spans: "MissingChange 87 107",
+			rows: "102 Done jane (history), 100 Failed jane", spans: "MissingChange 87 107",
 		},
 		"a lost change between others": {
 			events: []event.Event{mint(100, 201), mint(2000, 201)}, entries: []audit.Entry{entry(3, 2000, "jane"), entry(2, 1000, "root"), entry(1, 100, "jane")},
@@ -103,80 +119,113 @@ func TestChecker(t *testing.T) {
 		"a failure well before the watermark": {
 			events: []event.Event{mint(100, 503)}, options: CheckOptions{Watermark: second(180)}, rows: "100 Failed jane",
 		},
-		"a reception whose rival may be in transit": {
-			events: []event.Event{auditlog.Received(mint(100, 403))}, entries: []audit.Entry{entry(2, 100, "jane"), seeded},
+		"a reception whose final event is in transit": {
+			events: []event.Event{receivedFrom("jane", 100)}, entries: []audit.Entry{entry(2, 100, "jane"), seeded},
+			options: CheckOptions{Watermark: second(99)}, rows: "100 Done jane",
+		},
+		"a history settles a failure in uncovered time": {
+			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{seeded}, missing: lost, rows: "100 Failed jane", spans: "RemovedRows 50 150",
+		},
+		"a failure beside a lost request that timed out": {
+			events: []event.Event{mint(99, 504)}, entries: []audit.Entry{timedOut, seeded},
+			rows: "100 Done jane (history), 99 Failed jane", spans: "MissingChange 85 105",
+		},
+		"two timed-out requests of one sender": {
+			events: []event.Event{mint(99, 504), mint(100, 504)}, entries: []audit.Entry{timedOut, seeded}, rows: "100 Done jane, 99 Failed jane",
+		},
+		"the same with one audit ID": {
+			events: []event.Event{auditlog.At(mint(100, 504), second(99)), mint(100, 504)}, entries: []audit.Entry{timedOut, seeded},
+			rows: "100 Unknown jane, 100 Done jane (history), 99 Unknown jane",
+		},
+		"an impersonator uses the audit ID of a lost change": {
+			events: []event.Event{asJane("root", mint(100, 504))}, entries: []audit.Entry{timedOut, seeded},
+			rows: "100 Unknown root jane, 100 Done jane (history)", spans: "MissingChange 85 105",
+		},
+		"an unnamed change whose request timed out": {
+			events: []event.Event{mint(100, 504)}, entries: []audit.Entry{entry(2, 100, ""), seeded}, rows: "100 Unknown jane, 100 Done (history)",
+		},
+		"without keys, a reception whose rival may be in transit": {
+			events: []event.Event{auditlog.Received(mint(100, 403))}, entries: withoutKeys(entry(2, 100, "jane"), seeded),
 			options: CheckOptions{Watermark: second(99)}, rows: "100 Unknown jane, 100 Done jane (history)",
 		},
-		"a reception whose rival may be lost": {
-			events: []event.Event{auditlog.Received(mint(152, 403))}, entries: []audit.Entry{entry(2, 153, "jane"), seeded},
+		"without keys, a reception whose rival may be lost": {
+			events: []event.Event{auditlog.Received(mint(152, 403))}, entries: withoutKeys(entry(2, 153, "jane"), seeded),
 			missing: lost, rows: "153 Done jane (history), 152 Unknown jane", spans: "RemovedRows 50 150",
 		},
-		"a slow rival may be in transit": {
-			events: []event.Event{receivedFrom("jane", 100)}, entries: []audit.Entry{entry(2, 101, "jane"), seeded},
+		"without keys, a slow rival may be in transit": {
+			events: []event.Event{receivedFrom("jane", 100)}, entries: withoutKeys(entry(2, 101, "jane"), seeded),
 			options: CheckOptions{Watermark: second(165)}, rows: "101 Done jane (history), 100 Unknown jane",
 		},
-		"a slow rival may be lost": {
-			events: []event.Event{receivedFrom("jane", 223)}, entries: []audit.Entry{entry(2, 224, "jane"), seeded},
+		"without keys, a slow rival may be lost": {
+			events: []event.Event{receivedFrom("jane", 223)}, entries: withoutKeys(entry(2, 224, "jane"), seeded),
 			missing: lost, rows: "224 Done jane (history), 223 Unknown jane", spans: "RemovedRows 50 150",
 		},
-		"a rival with a fast clock may be lost": {
-			events: []event.Event{receivedFrom("jane", 45)}, entries: []audit.Entry{entry(2, 46, "jane"), seeded},
+		"without keys, a rival with a fast clock may be lost": {
+			events: []event.Event{receivedFrom("jane", 45)}, entries: withoutKeys(entry(2, 46, "jane"), seeded),
 			missing: lost, rows: "46 Done jane (history), 45 Unknown jane", spans: "RemovedRows 50 150",
 		},
-		"the rivals of two users may be lost": {
+		"without keys, the rivals of two users may be lost": {
 			events:  []event.Event{receivedFrom("root", 151), receivedFrom("jane", 152)},
-			entries: []audit.Entry{entry(3, 154, "jane"), entry(2, 153, "root"), seeded},
+			entries: withoutKeys(entry(3, 154, "jane"), entry(2, 153, "root"), seeded),
 			missing: lost, rows: "154 Done jane (history), 153 Done root (history), 152 Unknown jane, 151 Unknown root", spans: "RemovedRows 50 150",
 		},
-		"another user's request is no rival": {
-			events: []event.Event{receivedFrom("root", 151), receivedFrom("jane", 152)}, entries: []audit.Entry{entry(2, 153, "jane"), seeded},
+		"without keys, another user's request is no rival": {
+			events: []event.Event{receivedFrom("root", 151), receivedFrom("jane", 152)}, entries: withoutKeys(entry(2, 153, "jane"), seeded),
 			missing: lost, rows: "153 Done jane (history), 152 Unknown jane, 151 Failed root", spans: "RemovedRows 50 150",
 		},
-		"the rival of a full history's oldest entry may be lost": {
-			events: []event.Event{mint(100, 201), receivedFrom("jane", 999)}, entries: []audit.Entry{entry(31, 1001, "root"), entry(30, 1000, "jane")},
+		"without keys, the rival of a full history's oldest entry may be lost": {
+			events: []event.Event{mint(100, 201), receivedFrom("jane", 999)}, entries: withoutKeys(entry(31, 1001, "root"), entry(30, 1000, "jane")),
 			rows:  "1001 Done root (history), 1000 Done jane (history), 999 Unknown jane, 100 Done jane",
 			spans: "MissingChange 100 1005, MissingChange 986 1006",
 		},
-		"one reception for two entries beside a loss": {
-			events: []event.Event{auditlog.Received(mint(202, 201))}, entries: []audit.Entry{entry(3, 203, "jane"), entry(2, 200, "jane"), seeded},
+		"without keys, one reception for two entries beside a loss": {
+			events: []event.Event{auditlog.Received(mint(202, 201))}, entries: withoutKeys(entry(3, 203, "jane"), entry(2, 200, "jane"), seeded),
 			missing: []coverage.Span{{Cause: coverage.RemovedRows, From: second(50), Until: second(150)}},
 			rows:    "203 Done jane (history), 202 Unknown jane, 200 Done jane (history)", spans: "RemovedRows 50 150, MissingChange 185 205",
 		},
-		"an unnamed change in transit beside a named one": {
-			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(3, 100, ""), entry(2, 100, "jane"), seeded},
+		"without keys, an unnamed change in transit beside a named one": {
+			events: []event.Event{mint(100, 201)}, entries: withoutKeys(entry(3, 100, ""), entry(2, 100, "jane"), seeded),
 			options: CheckOptions{Watermark: second(99)}, rows: "100 Done jane, 100 Done (history)",
 		},
-		"a user's lost change beside their impersonator's": {
-			events: []event.Event{asJane("root", mint(100, 201))}, entries: []audit.Entry{entry(3, 100, "jane"), throughRoot, seeded},
+		"without keys, a user's lost change beside their impersonator's": {
+			events: []event.Event{asJane("root", mint(100, 201))}, entries: withoutKeys(entry(3, 100, "jane"), throughRoot, seeded),
 			missing: lost, rows: "100 Done root jane, 100 Done jane (history)", spans: "RemovedRows 50 150",
 		},
-		"a user's lost change beside their impersonator's failure": {
-			events: []event.Event{asJane("root", mint(102, 504))}, entries: []audit.Entry{timedOut, seeded},
+		"without keys, a user's lost change beside their impersonator's failure": {
+			events: []event.Event{asJane("root", mint(102, 504))}, entries: withoutKeys(timedOut, seeded),
 			rows: "102 Unknown root jane, 100 Done jane (history)", spans: "MissingChange 85 105",
 		},
-		"two timed-out requests of one sender fit": {
-			events: []event.Event{mint(98, 504), mint(99, 504)}, entries: []audit.Entry{timedOut, seeded},
+		"without keys, two timed-out requests of one sender fit": {
+			events: []event.Event{mint(98, 504), mint(99, 504)}, entries: withoutKeys(timedOut, seeded),
 			rows: "100 Done jane (history), 99 Unknown jane, 98 Unknown jane",
 		},
-		"an unnamed lost change beside a failure": {
-			events: []event.Event{mint(100, 503)}, entries: []audit.Entry{entry(2, 102, ""), seeded},
+		"without keys, an unnamed lost change beside a failure": {
+			events: []event.Event{mint(100, 503)}, entries: withoutKeys(entry(2, 102, ""), seeded),
 			rows: "102 Done (history), 100 Unknown jane", spans: "MissingChange 87 107",
 		},
-		"an unnamed lost change beside a failure, soon after a loss": {
-			events: []event.Event{mint(200, 503)}, entries: []audit.Entry{entry(2, 202, ""), seeded},
+		"without keys, an unnamed lost change beside a failure, soon after a loss": {
+			events: []event.Event{mint(200, 503)}, entries: withoutKeys(entry(2, 202, ""), seeded),
 			missing: lost, rows: "202 Done (history), 200 Unknown jane", spans: "RemovedRows 50 150, MissingChange 187 207",
 		},
-		"a user and their impersonator fit the oldest entry of a full history": {
-			events: []event.Event{mint(98, 504), asJane("root", mint(99, 504))}, entries: []audit.Entry{timedOut},
+		"without keys, a user and their impersonator fit the oldest entry of a full history": {
+			events: []event.Event{mint(98, 504), asJane("root", mint(99, 504))}, entries: withoutKeys(timedOut),
 			rows: "100 Done jane (history), 99 Unknown root jane, 98 Unknown jane",
+		},
+		"without keys, two quick mints": {
+			events: []event.Event{mint(100, 201), mint(101, 201)}, entries: withoutKeys(entry(3, 101, "jane"), entry(2, 100, "jane"), seeded),
+			rows: "101 Done jane, 100 Done jane",
+		},
+		"without keys, one of two quick mints is lost": {
+			events: []event.Event{mint(101, 201)}, entries: withoutKeys(entry(3, 101, "jane"), entry(2, 100, "jane"), seeded),
+			rows: "101 Done jane, 100 Done jane (history)", spans: "MissingChange 85 105",
 		},
 		"a commit just before the watermark": {events: []event.Event{commit(100)}, options: CheckOptions{Watermark: second(101)}, rows: "100 Done (excused)"},
 		"clocks ten minutes apart":           {events: []event.Event{mint(100, 201)}, entries: []audit.Entry{skewed}, rows: "100 Done jane"},
 		"a request just after the range": {
-			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{End: second(100)},
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{madeBy(100, entry(1, 102, "jane"))}, options: CheckOptions{End: second(100)},
 		},
 		"a request just before the range": {
-			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(1, 102, "jane")}, options: CheckOptions{Start: second(101)},
+			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{madeBy(100, entry(1, 102, "jane"))}, options: CheckOptions{Start: second(101)},
 		},
 	} {
 		for _, listed := range []bool{true, false} {
@@ -196,7 +245,7 @@ func TestChecker(t *testing.T) {
 				var rows, spans []string
 				checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
 				require.NoError(t, archive.ChangesOf(c.events, archive.Query{},
-					archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: attribution.JoinOptions{Now: o.Now}}, checker.Add))
+					archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: checker.JoinOptions()}, checker.Add))
 				require.NoError(t, checker.Flush())
 				for _, s := range o.Coverage.Missing {
 					spans = append(spans, fmt.Sprintf("%s %s %s", s.Cause, seconds(s.From), seconds(s.Until)))
@@ -219,7 +268,7 @@ func TestRangeEnd(t *testing.T) {
 			}
 			return nil
 		})
-		join := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: attribution.JoinOptions{Now: o.Now}}
+		join := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: checker.JoinOptions()}
 		require.NoError(t, archive.ChangesOf(events, archive.Query{}, join, checker.Add))
 		require.NoError(t, checker.Flush())
 		return rows
@@ -233,7 +282,7 @@ func TestRangeEnd(t *testing.T) {
 		if random.IntN(2) == 0 {
 			events = append(events, auditlog.Commit(request, time.Duration(delay)*time.Second))
 		}
-		entries := []audit.Entry{entry(1, 100+delay, []string{"", "jane"}[random.IntN(2)])}
+		entries := []audit.Entry{madeBy(100, entry(1, 100+delay, []string{"", "jane"}[random.IntN(2)]))}
 		assert.Equal(t, answer(t, events, entries, time.Time{}), answer(t, events, entries, end), "seed %d", seed)
 	}
 }

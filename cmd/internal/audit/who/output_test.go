@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -103,7 +104,7 @@ func TestOperationID(t *testing.T) {
 	commit := auditlog.Write(request, time.Millisecond, auditlog.MintServer, "update")
 	namespace, credential := request.Account()
 	history := &audit.Account{Namespace: namespace, Name: credential, Entries: []audit.Entry{{
-		ID: "0123abcd", Entry: coverage.Entry{Operation: ledger.Mint, Revision: 1, At: commit.RequestReceivedTimestamp, By: "jane", Succeeded: true},
+		Entry: coverage.Entry{ID: "0123abcd", JoinKey: match.JoinKey("0123abcd", request.AuditID), Operation: ledger.Mint, Revision: 1, At: commit.RequestReceivedTimestamp, By: "jane", Succeeded: true},
 	}}}
 	now := firstRequest.Add(time.Hour)
 	for name, c := range map[string]struct {

@@ -37,8 +37,8 @@ type concurrentMints struct {
 	coverage  coverage.Coverage
 	watermark time.Time
 
-	committedBy      map[string]string // senders by audit ID
-	lostBy, failedBy []string          // the senders of missing changes, and of archived failures
+	committedBy map[string]string // senders by audit ID
+	lostBy      []string          // the senders of missing changes
 }
 
 func sender(e *event.Event) string { return e.User.Username + " as " + e.EffectiveUser() }
@@ -83,9 +83,6 @@ func (m *concurrentMints) send(r *rand.Rand, request event.Event, state pipeline
 		m.events = append(m.events, auditlog.Received(request), request)
 	}
 	if !isCommitted {
-		if !isLost {
-			m.failedBy = append(m.failedBy, sender(&request))
-		}
 		return
 	}
 	write := auditlog.At(auditlog.Commit(request, 0), storedAt)
@@ -98,9 +95,9 @@ func (m *concurrentMints) send(r *rand.Rand, request event.Event, state pipeline
 		m.events = append(m.events, write)
 	}
 	e := entry(0, 0, "")
-	e.ID, e.At = request.AuditID, storedAt.Truncate(time.Second)
+	e.ID, e.JoinKey, e.At = request.AuditID, match.JoinKey(request.AuditID, request.AuditID), storedAt.Truncate(time.Second)
 	if reachedProjector := !isLost || r.IntN(2) == 0; reachedProjector {
-		e.By, e.ImpersonatedBy, e.Succeeded, e.ResponseUnknown = request.EffectiveUser(), match.Impersonator(&request), succeeded, !succeeded
+		e.By, e.ImpersonatedBy, e.Succeeded = request.EffectiveUser(), match.Impersonator(&request), succeeded
 	}
 	m.history, m.committedBy[e.ID] = append(m.history, e), sender(&request)
 }
@@ -111,7 +108,7 @@ func (m *concurrentMints) requestRows(t *testing.T) (rows []*Row) {
 		Now: second(3600), Coverage: &m.coverage, Watermark: m.watermark,
 		Listed: []*audit.Account{h}, Lookup: func(string, string) *audit.Account { return h },
 	}, func(r *Row) error { rows = append(rows, r); return nil })
-	join := attribution.JoinOptions{Now: second(3600), Account: func(*event.Event) *attribution.Account { return h.ForJoin() }}
+	join := checker.JoinOptions()
 	require.NoError(t, archive.ChangesOf(m.events, archive.Query{}, archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}, checker.Add))
 	require.NoError(t, checker.Flush())
 	return slices.DeleteFunc(rows, func(r *Row) bool { return !r.Class.IsRequest() })
@@ -137,17 +134,15 @@ func (m *concurrentMints) check(t *testing.T, state pipelineState, seed uint64) 
 	for _, r := range rows {
 		listing += "\n" + describe(r) + " " + r.Event.AuditID
 	}
-	// The documented limit: after an unnoticed loss, the same sender's failure can pass for the change.
-	mayPassForChange := func(name string) bool { return state == unnoticedLoss && slices.Contains(m.lostBy, name) }
 	done := 0
 	for _, r := range rows {
 		isCommitted := r.HistoryOnly || m.committedBy[r.Event.AuditID] != ""
 		if r.Effect != attribution.EffectDone {
-			require.True(t, !isCommitted || r.Effect == attribution.EffectUnknown, listing)
+			require.True(t, !isCommitted && r.Effect == attribution.EffectFailed, listing)
 			continue
 		}
 		done++
-		require.True(t, isCommitted || mayPassForChange(sender(&r.Event)), listing)
+		require.True(t, isCommitted, listing)
 		require.NotNil(t, r.Entry, listing)
 		if r.Event.User.Username != "" {
 			require.Equal(t, m.committedBy[r.Entry.ID], sender(&r.Event), listing)
@@ -155,9 +150,9 @@ func (m *concurrentMints) check(t *testing.T, state pipelineState, seed uint64) 
 	}
 	require.Equal(t, len(m.committedBy), done, listing)
 	switch {
-	case state == allArchived, state == inTransit:
+	case state == allArchived, state == commitsTimeOut, state == inTransit:
 		require.True(t, m.coverage.Complete(), listing)
-	case len(m.lostBy) > 0 && !slices.ContainsFunc(m.failedBy, mayPassForChange):
+	case len(m.lostBy) > 0:
 		require.False(t, m.coverage.Complete(), listing)
 	}
 }

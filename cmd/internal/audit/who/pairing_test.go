@@ -46,7 +46,7 @@ func drawRetriedMint(r *rand.Rand) (m retriedMint) {
 		}
 		m.events = append(m.events, slices.DeleteFunc(logged, func(e event.Event) bool { return m.mayLack(&e) && r.IntN(2) == 0 })...)
 		if isCommitted {
-			e := entry(int64(len(m.history)+1), at+delay, "jane")
+			e := madeBy(at, entry(int64(len(m.history)+1), at+delay, "jane"))
 			e.Succeeded = request.Outcome() == event.Succeeded
 			m.history, m.committed = append([]audit.Entry{e}, m.history...), append(m.committed, request.AuditID)
 		}
@@ -91,15 +91,11 @@ func (m retriedMint) mayLack(e *event.Event) bool {
 
 func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 	h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: m.history}
-	account := &attribution.Account{Created: start}
-	for _, e := range m.history {
-		account.Operations = append(account.Operations, attribution.Operation{Operation: e.Operation, At: e.At, By: e.By, ResponseUnknown: !e.Succeeded})
-	}
 	checker := NewChecker(CheckOptions{
 		Now: second(3600), Coverage: &coverage.Coverage{Missing: m.missing}, Watermark: m.watermark,
 		Listed: []*audit.Account{h}, Lookup: func(string, string) *audit.Account { return h },
 	}, func(r *Row) error { rows = append(rows, r); return nil })
-	join := attribution.JoinOptions{Now: second(3600), Account: func(*event.Event) *attribution.Account { return account }}
+	join := checker.JoinOptions()
 	require.NoError(t, archive.ChangesOf(m.events, archive.Query{}, archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}, checker.Add))
 	require.NoError(t, checker.Flush())
 	return rows
@@ -109,6 +105,10 @@ func (m retriedMint) rows(t *testing.T) (rows []*Row) {
 func TestPairingOfRetriedMints(t *testing.T) {
 	for seed := range uint64(need.Rounds(300, 10000)) {
 		m := drawRetriedMint(rand.New(rand.NewPCG(seed, 0)))
+		hasKeys := seed%2 == 0
+		if !hasKeys {
+			m.history = withoutKeys(m.history...)
+		}
 		done, listing := 0, fmt.Sprint("seed ", seed, ", committed ", m.committed, ", missing ", m.missing, ", watermark ", seconds(m.watermark))
 		rows := m.rows(t)
 		for _, r := range rows {
@@ -124,6 +124,8 @@ func TestPairingOfRetriedMints(t *testing.T) {
 				}
 			case attribution.EffectFailed:
 				require.False(t, isCommitted, listing)
+			case attribution.EffectUnknown:
+				require.False(t, hasKeys, listing)
 			}
 		}
 		require.Equal(t, len(m.committed), done, listing)
@@ -134,14 +136,14 @@ func TestPairingOfRetriedMints(t *testing.T) {
 func TestNamedRequestAtTheEndOfTheRange(t *testing.T) {
 	for name, end := range map[string]time.Time{"entry in the range": {}, "entry after the range": second(101)} {
 		t.Run(name, func(t *testing.T) {
-			request, named := mint(100, 504), entry(1, 130, "jane")
+			request, named := mint(100, 504), madeBy(100, entry(1, 130, "jane"))
 			request.StageTimestamp = second(160)
-			named.Succeeded, named.ResponseUnknown = false, true
+			named.Succeeded = false
 			h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", Created: start, Entries: []audit.Entry{named}}
 			var rows []string
 			o := CheckOptions{End: end, Now: second(3600), Coverage: &coverage.Coverage{}, Listed: []*audit.Account{h}}
 			checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
-			join := attribution.JoinOptions{Now: o.Now, Account: func(*event.Event) *attribution.Account { return h.ForJoin() }}
+			join := checker.JoinOptions()
 			options := archive.ChangeOptions{Own: attribution.InNamespace("mintlog"), JoinOptions: join}
 			require.NoError(t, archive.ChangesOf([]event.Event{request}, archive.Query{}, options, checker.Add))
 			require.NoError(t, checker.Flush())

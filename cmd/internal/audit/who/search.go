@@ -1,7 +1,6 @@
 package who
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,14 +61,9 @@ func (s *Search) Warn(format string, a ...any) {
 
 // eachChange calls handle with the changes that the flags select, newest first.
 func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*Row) error) error {
-	o := attribution.JoinOptions{Now: s.Now, Deadline: s.Deadline}
 	check := CheckOptions{Start: q.Start, End: q.End, Coverage: &s.coverage.Coverage, Newest: s.coverage.Newest, Watermark: s.coverage.End, Now: s.Now, Deadline: s.Deadline}
 	if s.accounts.lookup != nil {
-		check.Listed, check.Lookup = s.accounts.listed, s.accounts.lookup
-		o.Account = func(e *event.Event) *attribution.Account {
-			namespace, name := e.Account()
-			return s.accounts.lookup(namespace, cmp.Or(name, s.Credential)).ForJoin() // a deletecollection has no name
-		}
+		check.Listed, check.Lookup, check.Credential = s.accounts.listed, s.accounts.lookup, s.Credential
 		if !q.Start.IsZero() {
 			q.Start = q.Start.Add(-Margin)
 		}
@@ -96,7 +90,7 @@ func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*Ro
 		}
 		return handle(c)
 	})
-	if err := s.Source.Changes(ctx, q, s.identities(), o, checker.Add); err != nil {
+	if err := s.Source.Changes(ctx, q, s.identities(), checker.JoinOptions(), checker.Add); err != nil {
 		return err
 	}
 	return checker.Flush()
