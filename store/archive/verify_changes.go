@@ -2,9 +2,11 @@ package archive
 
 import (
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
@@ -33,6 +35,9 @@ type changeChecker struct {
 
 	window  []*attribution.Record // in any order
 	missing []missingRow          // judged last, when all losses are known
+
+	settled    []*settledRow
+	signatures sync.WaitGroup // of settled
 }
 
 type missingRow struct {
@@ -126,8 +131,17 @@ func (c *changeChecker) endWindow() error {
 	return nil
 }
 
-// settle checks the stored rows after a time, and takes them and the missing ones out of the comparison.
+// A settledRow is a stored row that no further event can affect.
+type settledRow struct {
+	*change.Stored
+	replaced bool // its change lacks the right row
+	signer   ed25519.PublicKey
+}
+
+// settle takes the stored and the missing rows after a time out of the comparison. Their signatures are a third of all
+// work, so they are verified while the next window is read.
 func (c *changeChecker) settle(after time.Time) {
+	c.checkSettled()
 	stored, missing := c.comparison.Stored, c.comparison.Missing
 	for id := range stored {
 		_, replaced := missing[id]
@@ -135,7 +149,7 @@ func (c *changeChecker) settle(after time.Time) {
 			if !s.Time.After(after) {
 				return false
 			}
-			c.checkChangeRow(s, replaced)
+			c.settled = append(c.settled, &settledRow{Stored: s, replaced: replaced})
 			return true
 		})
 		if len(stored[id]) == 0 {
@@ -148,6 +162,19 @@ func (c *changeChecker) settle(after time.Time) {
 			delete(missing, id)
 		}
 	}
+	c.signatures.Go(func() {
+		for _, s := range c.settled {
+			s.signer = s.Signer()
+		}
+	})
+}
+
+func (c *changeChecker) checkSettled() {
+	c.signatures.Wait()
+	for _, s := range c.settled {
+		c.checkChangeRow(s)
+	}
+	c.settled = nil
 }
 
 // finish must run after the raw rows and the chains have been checked.
@@ -156,6 +183,7 @@ func (c *changeChecker) finish() error {
 		return err
 	}
 	c.settle(time.Time{})
+	c.checkSettled()
 	var underived []*link
 	for _, l := range c.links {
 		if l.trusted && !l.sealedAt.Before(c.ChangeRows.Until) {
@@ -190,18 +218,17 @@ func (c *changeChecker) finish() error {
 }
 
 // checkChangeRow accepts a signed row that the events do not confirm: it may have been corrected, or outlived them.
-// replaced is true if its change lacks the right row.
-func (c *checker) checkChangeRow(s *change.Stored, replaced bool) {
-	switch key := s.Signer(); {
+func (c *checker) checkChangeRow(s *settledRow) {
+	switch key := s.signer; {
 	case key != nil && (s.Matches || c.trusts(key)):
 		c.verdict.ChangeRows++
 	case s.Version != change.Version && s.Version != "":
 		c.doubt(doubtNewerRows, s.Time, 1)
 	case key != nil:
 		d := c.keyDoubt(key, s.Time, s.Time)
-		d.Fatal = d.Fatal && !(d.Reason == ReasonRevokedKey && s.Derived && !replaced) // a genuine row that was corrected looks the same
+		d.Fatal = d.Fatal && !(d.Reason == ReasonRevokedKey && s.Derived && !s.replaced) // a genuine row that was corrected looks the same
 		c.doubt(d, s.Time, 1)
-	case replaced:
+	case s.replaced:
 		c.reportChangeRow(Altered, s.Namespace, s.Time)
 	default:
 		c.reportChangeRow(Inserted, s.Namespace, s.Time)
