@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -28,8 +30,8 @@ const (
 
 // An agedArchive has the measurements of one generated archive.
 type agedArchive struct {
-	who, whoUntil, verify time.Duration
-	jsonBytes, diskBytes  float64 // of a day's watermarks
+	who, whoUntil, verify, verifyExport time.Duration
+	jsonBytes, diskBytes                float64 // of a day's watermarks
 }
 
 // year asks generated archives of different ages. A real installation serves the ConfigMap and the credentials API.
@@ -64,6 +66,7 @@ func (b *bencher) year(ctx context.Context) (_ []figure, err error) {
 		beside("who NAME --strict on 90 days of 0.5.0's fragments", old.who, day.who, "≤ 5"),
 		beside("the same with --until", old.whoUntil, day.whoUntil, "-"),
 		beside("verify --since 1d on a year, which checks the older rows too", year.verify, day.verify, "≤ 2"),
+		beside("exporting one day of a year, and verify --export", year.verifyExport, day.verifyExport, "≤ 2"),
 		{"a day's watermarks on disk; baseline: as JSON", fmt.Sprintf("%.2f MiB", year.diskBytes/(1<<20)), mib(year.jsonBytes), "-", "≤ 1 MiB"},
 	}, nil
 }
@@ -144,7 +147,9 @@ func (b *bencher) measureAged(ctx context.Context, s *sandbox.Sandbox, days int,
 		took := make([]time.Duration, runs)
 		for i := range took {
 			began := time.Now()
-			out, failure := s.Command(ctx, sandbox.ClusterAdmin, "mintlog", strings.Fields(line+" --victorialogs="+logs.URL)...).CombinedOutput()
+			command := s.Command(ctx, sandbox.ClusterAdmin, "mintlog", strings.Fields(line)...)
+			command.Env = append(command.Environ(), "MINTLOG_VICTORIALOGS="+logs.URL)
+			out, failure := command.CombinedOutput()
 			if took[i] = time.Since(began); failure != nil || !strings.Contains(string(out), want) {
 				err = fmt.Errorf("mintlog %s on %d days (error: %v): %s", line, days, failure, out)
 			}
@@ -155,7 +160,21 @@ func (b *bencher) measureAged(ctx context.Context, s *sandbox.Sandbox, days int,
 	who := fmt.Sprintf("who %s --since=%dd --strict -o=json --attribution-deadline=2h", credential, days) // no new probes reach this archive
 	a.who, a.whoUntil = medianOf(3, who, `"Signed"`), medianOf(5, who+" --until=2m", `"Signed"`)
 	a.verify = medianOf(1, "verify --since=1d", "rows match their signatures")
-	return a, err
+	began, export, from := time.Now(), b.path(name+".json"), probes.until.Add(-oneDay).Format(time.RFC3339)
+	exportErr := exportRows(ctx, logs.URL, from, export)
+	a.verifyExport = time.Since(began)
+	publicKey := base64.StdEncoding.EncodeToString(probes.key.Public().(ed25519.PublicKey))
+	a.verifyExport += medianOf(3, "verify --export="+export+" --public-key="+publicKey+" --since="+from, "rows match their signatures")
+	return a, errors.Join(exportErr, err)
+}
+
+// exportRows saves the signed rows since a time, as the audit guide does.
+func exportRows(ctx context.Context, server, from, path string) error {
+	query := "query=_time:>=" + from + ` _stream:{log_source=~"audit_log|mintlog_seal|mintlog_watermark"}`
+	if out, err := exec.CommandContext(ctx, "curl", "-fsS", server+"/select/logsql/query", "--data-urlencode", query, "-o", path).CombinedOutput(); err != nil {
+		return fmt.Errorf("export rows: %w: %s", err, out)
+	}
+	return nil
 }
 
 // monthlyMints returns a batch for each mint, oldest first. Account 0 has the newest.
