@@ -23,10 +23,10 @@ func TestAccountConversion(t *testing.T) {
 		c.Status.Password.Waiting = "the release is suspended"
 		assert.True(t, accountOf(&c).NotApplied)
 	})
-	t.Run("an account that is being deleted has not survived its deletion", func(t *testing.T) {
+	t.Run("an account that is being deleted", func(t *testing.T) {
 		var c v1alpha1.Credential
 		assert.NotNil(t, accountOf(&c).ForJoin())
 		c.DeletionTimestamp = &metav1.Time{}
-		assert.Nil(t, accountOf(&c).ForJoin())
+		assert.True(t, accountOf(&c).Deleting)
 	})
 }

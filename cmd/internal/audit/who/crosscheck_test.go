@@ -308,3 +308,18 @@ func describe(r *Row) string {
 	}
 	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
 }
+
+// A finalizer keeps the account visible. Its history still applies, and its deletion was not a dry run.
+func TestAccountThatIsBeingDeleted(t *testing.T) {
+	h := &audit.Account{Namespace: "tenant-acme", Name: "postgres-orders.app", UID: "uid-postgres-orders.app", Entries: []audit.Entry{entry(1, 100, "jane")}}
+	events := []event.Event{mint(100, 201), auditlog.Write(mint(200, 201), 0, "ivan", "delete")}
+	for deleting, want := range map[bool]string{true: "200 Done", false: "200 DryRun"} {
+		h.Deleting = deleting
+		var rows []string
+		o := CheckOptions{Now: second(3600), Coverage: &coverage.Coverage{}, Listed: []*audit.Account{h}}
+		checker := NewChecker(o, func(r *Row) error { rows = append(rows, describe(r)); return nil })
+		require.NoError(t, archive.ChangesOf(events, archive.Query{}, archive.ChangeOptions{JoinOptions: checker.JoinOptions()}, checker.Add))
+		require.NoError(t, checker.Flush())
+		assert.Equal(t, []string{want, "100 Done jane"}, rows)
+	}
+}
