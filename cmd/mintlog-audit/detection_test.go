@@ -160,6 +160,9 @@ func TestUnrelatedFiles(t *testing.T) {
 func TestPagesInFiles(t *testing.T) {
 	page := func(members string) string { return `{"events":[` + get + "]" + members + "}\n" }
 	next, last, forward := page(`,"nextToken":"a"`), page(""), page(`,"nextForwardToken":"f"`)
+	minutes := func(first, last int, members string) string {
+		return `{"events":[` + lines(request(first, "jane", "get", "orders-db", "")) + "," + lines(request(last, "jane", "get", "orders-db", "")) + "]" + members + "}\n"
+	}
 	type files = map[string]string
 	tenPages := files{"p10.json": last}
 	for number := 1; number < 10; number++ {
@@ -170,6 +173,9 @@ func TestPagesInFiles(t *testing.T) {
 		isCovered bool
 	}{
 		"in numeric order":          {tenPages, true},
+		"oldest first":              {files{"p1": minutes(1, 3, `,"nextToken":"a"`), "p2": minutes(3, 5, "")}, true},
+		"newest first":              {files{"p1": minutes(3, 5, `,"nextToken":"a"`), "p2": minutes(1, 3, "")}, true},
+		"a query for each server":   {files{"cp1": minutes(1, 3, `,"nextToken":"a"`), "cp2": minutes(1, 3, "")}, false},
 		"a missing first page":      {files{"p2": next, "p3": last}, false},
 		"named by offset":           {files{"from0": page(`,"total":2`), "from500": page(`,"total":2`)}, true},
 		"a repeated token":          {files{"p1": forward, "p2": `{"events":[],"nextForwardToken":"f"}`}, true},

@@ -168,29 +168,32 @@ func (p *paging) add(section paging, isLast bool) {
 }
 
 // joinPages adds up the pages of files that have the same total, and whose names differ only in a number that is not a date.
-// The last file then speaks for all. Only the next number continues a token.
+// The last file then speaks for all. Only the next number continues a token, unless it has the same time, as another server's log does.
 func joinPages(results []*Result) {
-	series := map[string]map[int]*paging{}
+	series := map[string]map[int]*Result{}
 	for _, r := range results {
 		if name := numberedFile.FindStringSubmatch(r.Path); name != nil && r.paging.isPaged && !datedFile.MatchString(r.Path) {
 			key := fmt.Sprint(name[1], slices.Sorted(maps.Keys(r.paging.totals)), name[3])
 			if series[key] == nil {
-				series[key] = map[int]*paging{}
+				series[key] = map[int]*Result{}
 			}
 			number, _ := strconv.Atoi(name[2]) // it saturates
-			series[key][number], r.paging.rows = &r.paging, max(r.paging.rows, r.Events)
+			series[key][number], r.paging.rows = r, max(r.paging.rows, r.Events)
 		}
 	}
 	for _, files := range series {
 		numbers := slices.Sorted(maps.Keys(files))
-		if first := files[numbers[0]]; first.hasToken && files[numbers[0]+1] != nil {
+		if first := &files[numbers[0]].paging; first.hasToken && files[numbers[0]+1] != nil {
 			first.numbers[int64(numbers[0])] = true // tokens cannot show that the first page is missing
 		}
 		for i, number := range numbers[1:] {
 			earlier, later := files[numbers[i]], files[number]
-			if skipsFile := earlier.hasToken && number > numbers[i]+1; !skipsFile && !earlier.isPartial {
-				earlier.add(*later, true)
-				*earlier, *later = paging{}, *earlier
+			middle := earlier.First.Add(earlier.Last.Sub(earlier.First) / 2)
+			isConcurrent := later.First.Before(middle) && middle.Before(later.Last)
+			losesToken := earlier.paging.hasToken && (number > numbers[i]+1 || isConcurrent)
+			if !losesToken && !earlier.paging.isPartial {
+				earlier.paging.add(later.paging, true)
+				earlier.paging, later.paging = paging{}, earlier.paging
 			}
 		}
 	}
