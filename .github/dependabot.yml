@@ -2,7 +2,7 @@ version: 2
 updates:
   # These modules share dependency versions, so that each package is compiled once. One group updates them together.
   - package-ecosystem: gomod
-    directories: [/, /cmd/fluentbit, /test/tools/servers, /test/tools/cloudnative-pg]
+    directories: [/, /cmd/fluentbit, /test/tools/servers, /test/tools/cloudnative-pg, /test/tools/cert-manager]
     schedule: {interval: weekly}
     groups:
       product: {patterns: ['*']}

@@ -141,4 +141,7 @@ link_helm helm 4 || need helm tool
 link_helm helm3 3 || need helm3 tool
 need flux tool
 need prometheus tool
-if [ "$level" = cluster ]; then need cloudnative-pg tool; fi
+if [ "$level" = cluster ]; then
+  need cloudnative-pg tool
+  compile cert-manager test/tools/cert-manager "$root/bin/" -s .
+fi
