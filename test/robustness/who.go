@@ -81,7 +81,7 @@ func parseWho(stdout, stderr string) (out whoOutput, err error) {
 		if strings.Contains(line, coverage.UnprovenNote) {
 			return out, fmt.Errorf("who printed %q", strings.TrimSpace(line))
 		}
-		out.endsEarly = out.endsEarly || strings.Contains(line, "with the newest probe")
+		out.endsEarly = out.endsEarly || strings.Contains(line, "on their way to the archive")
 		if !strings.HasPrefix(line, "Not covered") {
 			continue
 		}

@@ -81,7 +81,7 @@ func (c Coverage) describeEnd(until, now time.Time) string {
 	case c.Unproven:
 		return coverage.UnprovenNote
 	case !c.End.IsZero() && asksBeyondEnd:
-		return "The answer ends at " + cli.When(c.End, now) + ", with the newest probe. Later events may still be in transit."
+		return "Events after " + cli.When(c.End, now) + " may still be on their way to the archive. Those that have arrived are included."
 	case until.After(now):
 		return "The answer ends at the present."
 	}

@@ -93,12 +93,12 @@ func TestWhoCoverage(t *testing.T) {
 	healthy := c.minted(t, "healthy")
 
 	t.Run("a healthy installation", func(t *testing.T) {
-		out := c.awaitOutput(t, "mintlog who --strict", `^The answer ends at .*\nWHEN `)
+		out := c.awaitOutput(t, "mintlog who --strict", `^Events after .*\nWHEN `)
 		assert.NotContains(t, out, "history only")
 		out, err := c.Output(t.Context(), operator, "mintlog", "who", "--strict", "--by=jane")
 		require.NoError(t, err, "all namespaces")
 		assert.Contains(t, out, "new password")
-		c.awaitOutput(t, "mintlog who --strict --by nobody", `^The answer ends at .*\nNothing between .*\nSearched password changes`)
+		c.awaitOutput(t, "mintlog who --strict --by nobody", `^Events after .*\nNothing between .*\nSearched password changes`)
 		c.awaitOutput(t, "mintlog who --strict --kms", `\nNothing between `)
 		c.awaitOutput(t, "mintlog who --since 30d", `^Not covered: \S+ to \S+: (mintlog was installed later|the archive has no earlier rows)`)
 	})

@@ -101,7 +101,7 @@ func TestWatermark(t *testing.T) {
 					for range *strictRuns / 4 {
 						out, err := mintlog(line)
 						assert.NoError(t, err, "%s:\n%s", line, out)
-						assert.Regexp(t, `The (answer|check) ends at `, out)
+						assert.Regexp(t, `Events after |The check ends at `, out)
 					}
 				})
 			}
@@ -151,7 +151,7 @@ func TestWatermark(t *testing.T) {
 	t.Run("no answer extends into the future", func(t *testing.T) {
 		out, err := mintlog("who --strict --by nobody --until 2200-01-01 --since " + installed)
 		require.NoError(t, err, out)
-		assert.Contains(t, out, "The answer ends at ")
+		assert.Contains(t, out, "Events after ")
 		assert.NotContains(t, out, "2200")
 		eventually(t, "who --strict --since 2200-01-01", "the period has not begun", false)
 	})
