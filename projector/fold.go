@@ -1,5 +1,5 @@
-// Package projector makes the history of an account out of its ledger and the audit log. Fold is the whole of the
-// judgement and touches nothing; Loop reads and writes around it.
+// Package projector builds the history of an account from its ledger and the audit log. Fold computes a history from the
+// events that it is given, and has no side effects. Loop reads and writes, and decides which events Fold is given.
 //
 // Requests without a response are processed late: 11 s after they end, or 71 s if only RequestReceived is known. The mint
 // server can commit a request after its client has disconnected. The events wait in the stream, and the projector holds at
@@ -7,8 +7,8 @@
 //
 // Such a request is not attributed while another user's request with the same audit ID can still end (contested.go),
 // because that user may have impersonated the caller. The projector does not read refusals, so it waits a minute, or for
-// the replay of its own gap. It is never attributed if the ledger has another sender (match.IsRefuted). Fold does not
-// apply these rules, so verify accepts both results.
+// the replay of its own gap. It is never attributed if the ledger has another sender (match.IsRefuted). Loop applies
+// both rules by withholding those events from Fold, so verify accepts a history with or without them.
 //
 // A direct write names a user only if there is one candidate, because the last writer of a Secret need not have set the
 // password. The events of direct writes are copied to a second key of the evidence bucket, because 0.3.0 removes them from
