@@ -16,7 +16,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
-var update = flag.Bool("update", false, "draw the README's film anew")
+var update = flag.Bool("update", false, "record the output of console blocks, and the README's film")
 
 // A scene is what a person types, and what is printed.
 type scene struct {

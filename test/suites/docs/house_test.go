@@ -47,7 +47,7 @@ func environment(t *testing.T, person string) []string {
 	require.NoError(t, os.WriteFile(filepath.Join(tools, "helm"), []byte(helm), 0o700))
 	return []string{
 		"PATH=" + strings.Join([]string{tools, filepath.Join(cluster.Root(), "bin"), os.Getenv("PATH")}, ":"),
-		"HOME=" + t.TempDir(), "LC_ALL=C.UTF-8", "KUBECONFIG=" + cluster.Kubeconfig(person, 0), "MINTLOG_VICTORIALOGS=" + cluster.VictoriaLogsURL(),
+		"HOME=" + t.TempDir(), "LC_ALL=C.UTF-8", "TZ=UTC", "KUBECONFIG=" + cluster.Kubeconfig(person, 0), "MINTLOG_VICTORIALOGS=" + cluster.VictoriaLogsURL(),
 	}
 }
 

@@ -55,7 +55,7 @@ var (
 	theirs = regexp.MustCompile(`^(audit-(log|policy|webhook)-.*|requestheader-.*|` + // kube-apiserver's
 		`namespace|filename|create-namespace|values|for|timeout|type|patch-file|raw|minify|flatten|output|subresource|as|as-group|list|selector|field-selector|all-namespaces|recursive|` + // kubectl's and helm's
 		`bound-object-(kind|name)|duration|set|from-file|server-side|host|username|command|` +
-		`take-ownership|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|attach|` + // helm's and kubectl's
+		`take-ownership|hide-notes|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|attach|` + // helm's and kubectl's
 		`env-file|use-service-account-credentials|log-group-name|log-stream-name-prefix|filter-pattern|` + // docker's, kube-controller-manager's and aws's
 		`capabilities|event-hub|event-hub-rule|from-literal|logging|logs|namespace-name|parameter-overrides|query|region|resource|rights|sku|stack-name|template-file|` + // aws's and az's
 		`clusterrole|role|group|user|batch|skip-column-names|execute|patch|signal|color|` + // of kubectl, mysql, nats-server and grep
@@ -211,7 +211,7 @@ func TestWhateverAReaderMayMeetHasItsPlaceOnHisPage(t *testing.T) {
 		v1alpha1.AttributionExpired, v1alpha1.ResponseSuccess, v1alpha1.ResponseUnknown} {
 		assert.Contains(t, all["docs/reference/api.md"], " "+value+": ", "the field's description")
 	}
-	all["docs/reference/api.md"] += all["docs/guides/declare-accounts.md"] // it has the reasons of the Ready condition
+	all["docs/reference/api.md"] += all["docs/reference/accountsets.md"] // it has the reasons of the Ready condition
 	f("reference/api.md", 8, constants(t, "mint/controller", "reason")...)
 	f("guides/sync-from-a-kms.md", 15, constants(t, "mint/kms", "reason")...)
 	f("reference/definitions.md", 5, definition.ValuesMap, definition.ValuesList, definition.Static, definition.Expression, definition.Webhook)

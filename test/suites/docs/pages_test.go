@@ -72,15 +72,7 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 			"kubectl credentials wait": nil, // as above
 			"ln -s \"$(command":        nil,
 		}},
-		{"docs/guides/temporary-access.md", sandbox.Jane, nil},
-		{"docs/guides/add-a-kind.md", sandbox.ClusterAdmin, nil},
-		{"docs/guides/install.md", sandbox.ClusterAdmin, map[string]func(){
-			"make build release":       nil, // there is no registry; deploy/release tests the archive
-			"kubectl create namespace": nil, // test/suites/cluster installs
-			"kubectl patch crd":        nil, // test/suites/chart applies the patch to Cozystack's definition
-			"mintlog enrolled":         nil, // test/suites/cluster uninstalls
-		}},
-		{"docs/guides/migrate-passwords.md", sandbox.ClusterAdmin, nil},
+		{"docs/guides/temporary-access.md", sandbox.Jane, map[string]func(){"kubectl apply": nil}}, // there is no kubelet
 		{"docs/guides/declare-accounts.md", sandbox.ClusterAdmin, nil},
 		{"docs/guides/back-up-and-restore.md", sandbox.ClusterAdmin, map[string]func(){
 			"etcdutl snapshot restore": nil, // test/suites/ha takes etcd back
@@ -89,23 +81,19 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 		}},
 		{"docs/guides/recover-from-a-loss.md", sandbox.ClusterAdmin, map[string]func(){
 			"kubectl --namespace mintlog patch daemonset": nil, // there is no kubelet
-			"helm upgrade":        nil, // test/suites/cluster replaces a key
-			"mintlog gaps accept": nil, // projector/verify runs these blocks
+			"kubectl delete jobs":                         nil, // test/suites/cluster replaces the volume
+			"mintlog replay":                              nil,
+			"helm upgrade":                                nil, // test/suites/cluster replaces a key
+			"mintlog gaps accept":                         nil, // projector/verify runs these blocks
 		}},
 		{"docs/explanation/security-model.md", sandbox.ClusterAdmin, nil},
-		{"docs/guides/fix-a-failed-login.md", sandbox.ClusterAdmin, map[string]func(){"kubectl credentials mint": nil}}, // as the page for tenants does
-		{"docs/guides/mint-from-ci.md", sandbox.ClusterAdmin, nil},
-		{"docs/guides/verify-the-archive.md", sandbox.ClusterAdmin, map[string]func(){"openssl genpkey": nil, "leaked=": nil}}, // projector/verify rotates and revokes keys
+		{"docs/guides/mint-from-ci.md", sandbox.ClusterAdmin, map[string]func(){"kubectl config view": nil}}, // it prints a whole certificate
 	} {
 		t.Run(page.name, func(t *testing.T) {
 			if page.person == sandbox.Jane {
 				layOrders(t)
 			}
 			terminal := openShell(t, environment(t, page.person)...)
-			if page.name == "docs/guides/verify-the-archive.md" { // its commands create files
-				_, _, err := terminal.run("cd")
-				require.NoError(t, err)
-			}
 			namespace := sandbox.TenantAcme
 			if page.name == "docs/guides/declare-accounts.md" {
 				namespace = "finance"

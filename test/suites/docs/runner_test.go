@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // A step is one command of a page's console block and the output that the page shows for it, or a block that is not run.
@@ -82,40 +83,17 @@ func continues(line string, until *string) bool {
 	return strings.HasSuffix(line, `\`) || strings.HasSuffix(line, "|")
 }
 
-// shows is what the output must match: "…" stands for anything on its line and, alone on a line, for any lines; the width
-// of a table's columns, and how far a line is indented, is not looked at.
-func shows(lines []string) *regexp.Regexp {
-	var pattern strings.Builder
-	pattern.WriteString(`(?m)\A`)
-	for _, line := range lines {
-		if strings.TrimSpace(line) == "…" {
-			pattern.WriteString(`(?:.*\n)*?`)
-			continue
-		}
-		pattern.WriteString(`[ \t]*`)
-		words := strings.Fields(line)
-		for i, word := range words {
-			parts := strings.Split(word, "…")
-			for j, part := range parts {
-				parts[j] = regexp.QuoteMeta(part)
-			}
-			if words[i] = strings.Join(parts, ".*"); i > 0 {
-				pattern.WriteString(`[ \t]+`)
-			}
-			pattern.WriteString(words[i])
-		}
-		pattern.WriteString(`[ \t]*\n`)
-	}
-	return regexp.MustCompile(pattern.String() + `\z`)
-}
-
 // comment is what stands behind a command for its reader.
 var comment = regexp.MustCompile(`\s+# .*$`)
+
+// progress matches what doctor and verify report while they work. The pages show only their results.
+var progress = regexp.MustCompile(`^(\[\d+/\d+\] |reading the account Secrets|\d+ rows so far)`)
 
 // A shell is a reader at a terminal: one bash for a whole page, so that variables last.
 type shell struct {
 	input  io.WriteCloser
 	output *bufio.Reader
+	home   string
 }
 
 func openShell(t *testing.T, environment ...string) *shell {
@@ -132,10 +110,16 @@ func openShell(t *testing.T, environment ...string) *shell {
 		_ = c.Wait()
 	})
 	s := &shell{input: input, output: bufio.NewReader(output)}
+	for _, variable := range environment {
+		if home, ok := strings.CutPrefix(variable, "HOME="); ok {
+			s.home = home
+		}
+	}
 	return s
 }
 
-// run gives a command and returns what it printed, on both outputs, and its exit status.
+// run gives a command and returns what it printed, on both outputs, and its exit status. The temporary home directory
+// appears as "~".
 func (s *shell) run(command string) (string, int, error) {
 	mark := uuid.NewString()
 	if _, err := fmt.Fprintf(s.input, "{ %s\n} 2>&1 </dev/null; printf '\\n%s %%d\\n' $?\n", command, mark); err != nil {
@@ -153,15 +137,36 @@ func (s *shell) run(command string) (string, int, error) {
 			if text != "" && !strings.HasSuffix(text, "\n") {
 				text += "\n"
 			}
-			return text, code, err
+			return strings.ReplaceAll(text, s.home, "~"), code, err
 		}
-		printed.WriteString(line)
+		if !progress.MatchString(line) {
+			printed.WriteString(line)
+		}
 	}
+}
+
+func (s *shell) try(command string) error {
+	printed, code, err := s.run(command)
+	if err == nil && code != 0 {
+		return fmt.Errorf("%s: exit status %d: %s", command, code, redacted(printed))
+	}
+	return err
+}
+
+func (s *shell) must(t *testing.T, command string) {
+	t.Helper()
+	require.NoError(t, s.try(command))
+}
+
+// await repeats a command until it succeeds.
+func (s *shell) await(t *testing.T, command string) {
+	t.Helper()
+	wait.For(t, func() error { return s.try(command) })
 }
 
 var (
 	// looking commands change nothing, and what they show comes a moment after what it comes of.
-	looking = regexp.MustCompile(`^\s*(kubectl credentials (list|history|wait)|kubectl get|kubectl auth can-i|mintlog (who|exposure|gaps|enrolled|doctor))\b`)
+	looking = regexp.MustCompile(`^\s*(kubectl credentials (list|history|wait)|kubectl get|kubectl auth can-i|mintlog (who|exposure|gaps|enrolled|doctor|verify))\b`)
 	// asking commands ask the mint server.
 	asking = regexp.MustCompile(`kubectl (credentials|get cred)|credentials\.cozystack\.io`)
 	long   = regexp.MustCompile(`[A-Za-z0-9]{32,}`)
@@ -190,6 +195,7 @@ func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]f
 	text, err := os.ReadFile(filepath.Join(cluster.Root(), page))
 	require.NoError(t, err)
 	ran, met := 0, map[string]bool{}
+	var recorded []recording
 	for _, step := range steps(string(text)) {
 		where := fmt.Sprintf("%s:%d: %s", page, step.line, step.command)
 		if step.apart {
@@ -210,6 +216,10 @@ func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]f
 		if asking.MatchString(command) {
 			caughtUp(t, namespace)
 		}
+		if *update {
+			recorded = append(recorded, recording{step, s.settledOutput(t, command)})
+			continue
+		}
 		var complaint string
 		for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
 			printed, code, err := s.run(command)
@@ -217,8 +227,8 @@ func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]f
 			complaint = ""
 			if code != 0 {
 				complaint = fmt.Sprintf("it ends with %d", code)
-			} else if len(step.output) > 0 && !shows(step.output).MatchString(printed) {
-				complaint = "it does not print what is shown"
+			} else if len(step.output) > 0 && mask(command, strings.Join(step.output, "\n")) != mask(command, printed) {
+				complaint = "it does not print what is shown (-update records it)"
 			}
 			if complaint == "" {
 				break
@@ -229,6 +239,9 @@ func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]f
 			}
 		}
 		require.Empty(t, complaint, where)
+	}
+	if *update {
+		require.NoError(t, os.WriteFile(filepath.Join(cluster.Root(), page), []byte(withOutputs(string(text), recorded)), 0o644))
 	}
 	require.Len(t, met, len(inPlace), "%s has no block any more for some of what stands for its blocks", page)
 	require.NotZero(t, ran, "%s has no console block: nothing of it was run", page)

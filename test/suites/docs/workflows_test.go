@@ -83,3 +83,25 @@ func TestOffboardingAndAuditGuides(t *testing.T) {
 		assert.Contains(t, run(t, "cat rows.json"), "mintlog_seal")
 	})
 }
+
+func TestMigrationGuide(t *testing.T) {
+	quickstart(t)
+	const namespace = "tenant-legacy"
+	admin := openShell(t, environment(t, sandbox.ClusterAdmin)...)
+	admin.must(t, "kubectl create namespace "+namespace)
+	admin.must(t, "kubectl create secret generic postgres-orders-credentials --from-literal app=first --from-literal reports=second -n "+namespace)
+	users := map[string]any{"app": map[string]any{}, "reports": map[string]any{}}
+	_, err := cluster.InstallRelease(t.Context(), namespace, "Postgres", "orders", map[string]any{"users": users})
+	require.NoError(t, err)
+	admin.must(t, "mintlog enroll "+namespace)
+	setMigrators := func(groups string) { // a whole upgrade would replace the sandbox's certificates
+		admin.must(t, "helm template mintlog deploy/chart/mintlog -n mintlog -f deploy/examples/quickstart/values.yaml -s templates/policies.yaml "+
+			"--set-json 'policies.migrators="+groups+"' | kubectl apply --server-side --force-conflicts -f -")
+	}
+	setMigrators(`["system:masters"]`)
+	defer setMigrators(`[]`)
+	admin.await(t, "mintlog migrate plan "+namespace)
+	follow(t, "docs/guides/migrate-passwords.md", namespace, admin, map[string]func(){
+		"mintlog migrate": nil, // test/suites/engines converts and finishes, with Flux and real databases
+	})
+}

@@ -58,7 +58,7 @@ func TestFluentBitHTTPOutput(t *testing.T) {
 	const stamp = "2026-05-04T08:00:00.000000001Z"
 	events := auditlog.Mints(time.Now(), 0, 2)
 	lines := []string{auditlog.Line(events[0], quote(strings.Repeat("x", 20<<10))), auditlog.Line(events[1], "")}
-	documented := codeBlock(t, "docs/guides/ship-audit-logs.md", "ini")
+	documented := codeBlock(t, "docs/reference/audit-delivery.md", "ini")
 	for _, setting := range []string{`Retry_Limit +no_limits`, `storage.type +filesystem`, `Format +json\n`, `Compress +gzip`} {
 		assert.Regexp(t, setting, documented)
 	}

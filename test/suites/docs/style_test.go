@@ -1,0 +1,58 @@
+package docs
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// prose returns a page without its code blocks, link targets and table borders.
+func prose(page string) string {
+	return regexp.MustCompile(`\]\([^)]*\)|\|(---)?`).ReplaceAllString(codeBlock.ReplaceAllString(page, ""), "")
+}
+
+// section returns the text below a second-level heading.
+func section(t *testing.T, page, title string) string {
+	t.Helper()
+	_, text, found := strings.Cut(page, "\n## "+title+"\n")
+	require.True(t, found, title)
+	text, _, _ = strings.Cut(text, "\n## ")
+	return text
+}
+
+// definedTerms returns the terms in the first column of a text's tables.
+func definedTerms(text string) []string {
+	var terms []string
+	for _, row := range regexp.MustCompile(`(?m)^\| ([A-Za-z, -]+) \|.*\. \|$`).FindAllStringSubmatch(text, -1) {
+		terms = append(terms, strings.Split(row[1], ", ")...)
+	}
+	return terms
+}
+
+func TestGuideStyle(t *testing.T) {
+	all := pages(t)
+	t.Run("a guide has at most 900 words of prose", func(t *testing.T) {
+		for page, text := range all {
+			if strings.HasPrefix(page, "docs/guides/") {
+				assert.LessOrEqual(t, len(strings.Fields(prose(text))), 900, "%s: move rare cases to the reference", page)
+			}
+		}
+	})
+	t.Run("the guides for tenants use only the ten everyday terms", func(t *testing.T) {
+		concepts := all["docs/explanation/concepts.md"]
+		everyday := section(t, concepts, "Everyday terms")
+		require.Len(t, definedTerms(everyday), 10)
+		others := definedTerms(strings.Replace(concepts, everyday, "", 1))
+		require.Contains(t, others, "Watermark")
+		otherTerm := regexp.MustCompile(`(?i)\b(` + strings.Join(others, "|") + `)(s|ed)?\b`)
+		notOurTerms := regexp.MustCompile("`[^`]*`|readiness probe")
+		guides := regexp.MustCompile(`guides/[a-z-]+\.md`).FindAllString(section(t, all["docs/README.md"], "For tenants"), -1)
+		require.NotEmpty(t, guides)
+		for _, guide := range guides {
+			assert.Empty(t, otherTerm.FindAllString(notOurTerms.ReplaceAllString(prose(all["docs/"+guide]), ""), -1), guide)
+		}
+	})
+}
