@@ -130,7 +130,7 @@ func TestEachValueOfTheChartThatAPageNamesIsThere(t *testing.T) {
 	for page, text := range pages(t) {
 		for _, found := range regexp.MustCompile("`([a-z][a-zA-Z]*(?:\\.[a-zA-Z]+)+)(?:: [^`]*)?`").FindAllStringSubmatch(text, -1) {
 			path := strings.Split(found[1], ".")
-			if values[path[0]] == nil || slices.Contains([]string{"json", "conf", "crt", "key"}, path[len(path)-1]) {
+			if values[path[0]] == nil || slices.Contains([]string{"json", "conf", "crt", "key", "go"}, path[len(path)-1]) {
 				continue // something else with dots
 			}
 			named++
