@@ -130,7 +130,7 @@ func remedy(list []gap.Gap) string {
 	if open == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("\nOpen gaps: %d. If VictoriaLogs has the missing events, this command closes them:\n  mintlog replay", open)
+	text := fmt.Sprintf("\nIf VictoriaLogs has the missing events, this command closes %d of the open gaps:\n  mintlog replay", open)
 	if beginless < open {
 		text += " --since " + cli.UTC(since)
 	} else {

@@ -102,7 +102,7 @@ func TestAReplayClosesTheGapsThatItCoversAndSaysOfTheOthersWhyNot(t *testing.T) 
 	assert.Regexp(t, `^STATE +SOURCE +FROM +UNTIL +BYTES +FOUND +REASON$`, lines[0])
 	assert.Equal(t, 2, strings.Count(listed, "\nClosed "))
 	assert.NotContains(t, listed, "\x1b")
-	assert.Contains(t, listed, "Open gaps: 2. If VictoriaLogs has the missing events, this command closes them:\n  mintlog replay --since "+
+	assert.Contains(t, listed, "If VictoriaLogs has the missing events, this command closes 2 of the open gaps:\n  mintlog replay --since "+
 		at(49*time.Minute-5*time.Second)+" --until "+at(60*time.Minute+time.Second)+" --nothing-before\n")
 }
 
