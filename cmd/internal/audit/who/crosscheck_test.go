@@ -105,6 +105,11 @@ func TestChecker(t *testing.T) {
 			events: []event.Event{mint(100, 201)}, entries: []audit.Entry{entry(31, 1001, "root"), entry(30, 1000, "root")},
 			rows: "1001 Done root (history), 1000 Done root (history), 100 Done jane", spans: "MissingChange 100 1005, MissingChange 986 1006",
 		},
+		"all before a full history may be lost": {entries: []audit.Entry{entry(30, 1000, "root")}, rows: "1000 Done root (history)", spans: "MissingChange 0 1005"},
+		"entries from a clock that went back": {
+			events: []event.Event{mint(100, 201), mint(500, 201), mint(1000, 201)}, entries: []audit.Entry{entry(3, 100, "jane"), entry(2, 2000, "root"), entry(1, 1000, "jane")},
+			rows: "2000 Done root (history), 1000 Done jane, 500 Undone jane, 100 Done jane", spans: "MissingChange 1985 2005",
+		},
 		"nothing has arrived since": {
 			entries: []audit.Entry{entry(1, 1000, "")}, options: CheckOptions{Newest: second(100)}, rows: "1000 Done (history)", spans: "MissingChange 100 now",
 		},
