@@ -76,7 +76,7 @@ func TestWatermark(t *testing.T) {
 			return nil
 		})
 	}
-	eventually(t, "verify --strict", "The check ends at", true)
+	eventually(t, "verify --strict", "Events after", true)
 
 	t.Run("--strict succeeds under traffic", func(t *testing.T) {
 		var busy [5]account // one account would reach its limit of mints, and the traffic would pause
@@ -101,7 +101,7 @@ func TestWatermark(t *testing.T) {
 					for range *strictRuns / 4 {
 						out, err := mintlog(line)
 						assert.NoError(t, err, "%s:\n%s", line, out)
-						assert.Regexp(t, `Events after |The check ends at `, out)
+						assert.Regexp(t, `Events after `, out)
 					}
 				})
 			}

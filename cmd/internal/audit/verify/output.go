@@ -58,7 +58,7 @@ func Print(out io.Writer, r *historyverify.Report) error {
 	case r.Export:
 		fmt.Fprintf(out, "A signed watermark proves that the export reaches %s.\n", cli.UTC(r.Until))
 	case !r.Until.IsZero():
-		fmt.Fprintf(out, "The check ends at %s. Later events may still be in transit.\n", cli.UTC(r.Until))
+		fmt.Fprintf(out, "Events after %s may still be on their way to the archive.\n", cli.UTC(r.Until))
 	}
 	if len(r.Unprobed) > 0 {
 		fmt.Fprintln(out, coverage.UnreachedNote(r.Unprobed))
