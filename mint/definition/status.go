@@ -80,11 +80,16 @@ var builtInStatus = map[string]Status{
 			{"Completed": "Applied", "Aborted": "Failed"}[?it.?status.?status.orValue("")].orValue("Pending")`,
 	},
 	// A changed Secret changes nothing in the object: it tells of failures alone. Without spec.name, the login is the object's name.
+	// Through passwordSecretKeyRef, a hash would become the password.
 	"mariadb": {
 		Object: StatusObject{Group: "k8s.mariadb.com", Version: "v1alpha1", Resource: "users", Name: releasePlaceholder + "-" + accountPlaceholder},
-		Keep:   []string{"metadata.name", "spec.name", "status.conditions"},
+		Keep: []string{
+			"metadata.name", "spec.name", "spec.passwordHashSecretKeyRef.name", "spec.passwordPlugin.pluginArgSecretKeyRef.name", "status.conditions",
+		},
 		Expression: `it.?spec.?name.or(it.?metadata.?name).orValue(username) != username ||
-			it.?status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False") ? "Failed" : "Unknown"`,
+			it.?status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False") ? "Failed" :
+			format == "mysql-native" && !(secretName in ["", it.?spec.?passwordHashSecretKeyRef.?name.orValue(""),
+				it.?spec.?passwordPlugin.?pluginArgSecretKeyRef.?name.orValue("")]) ? "Pending" : "Unknown"`,
 	},
 }
 
@@ -97,6 +102,7 @@ type Password struct {
 	Replaced string // the version that the password's write replaced, "" if that is not known of this very Secret
 
 	SecretName string // "" accepts an object that references any Secret
+	Format     string // of Stored; "" if it is not known
 }
 
 // Resource is where the objects are served.
@@ -128,7 +134,8 @@ func (s *Status) State(object map[string]any, p Password) string {
 		return v1alpha1.EngineUnknown
 	}
 	result, _, err := program.Eval(map[string]any{
-		"it": object, "username": p.Username, "secretName": p.SecretName, "@stored": p.Stored, "@present": p.Present, "@replaced": p.Replaced,
+		"it": object, "username": p.Username, "secretName": p.SecretName, "format": p.Format,
+		"@stored": p.Stored, "@present": p.Present, "@replaced": p.Replaced,
 	})
 	if state, ok := result.(types.String); err == nil && ok && slices.Contains(states, string(state)) {
 		return string(state)
@@ -154,7 +161,7 @@ const maxStored = 16 << 10
 // the password. An expression runs for each credential that is read.
 var overObject = &language{
 	environment: environmentWith(maxStored,
-		cel.Variable("it", cel.DynType), cel.Variable("username", cel.StringType), cel.Variable("secretName", cel.StringType),
+		cel.Variable("it", cel.DynType), cel.Variable("username", cel.StringType), cel.Variable("secretName", cel.StringType), cel.Variable("format", cel.StringType),
 		cel.Variable("@stored", cel.StringType), cel.Variable("@present", cel.StringType), cel.Variable("@replaced", cel.StringType),
 		cel.Macros(
 			cel.GlobalMacro("isStored", 1, func(f cel.MacroExprFactory, _ ast.Expr, given []ast.Expr) (ast.Expr, *cel.Error) {

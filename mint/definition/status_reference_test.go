@@ -41,4 +41,12 @@ func TestStatusChecksWhatTheObjectManages(t *testing.T) {
 	f("Unknown", "mariadb", "{metadata: {name: billing-app}, spec: {name: shop.app}}")
 	f("Failed", "mariadb", "{metadata: {name: billing-app}, spec: {}}")
 	f("Failed", "mariadb", "{metadata: {name: shop.app}, spec: {name: other}}")
+
+	password.Format = "mysql-native"
+	f("Unknown", "mariadb", "{spec: {passwordHashSecretKeyRef: {name: ours}}}")
+	f("Unknown", "mariadb", "{spec: {passwordPlugin: {pluginArgSecretKeyRef: {name: ours}}}}")
+	f("Pending", "mariadb", "{spec: {passwordHashSecretKeyRef: {name: theirs}}}")
+	f("Pending", "mariadb", "{spec: {passwordSecretKeyRef: {name: ours}}}")
+	password.Format = "plaintext"
+	f("Unknown", "mariadb", "{spec: {passwordSecretKeyRef: {name: ours}}}")
 }

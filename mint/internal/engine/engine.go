@@ -39,6 +39,7 @@ func Ask(ctx context.Context, cluster *informers.Cluster, status *definition.Sta
 	}
 	password := definition.Password{
 		Username: accountsecret.Username(secret), Stored: string(secret.Data[corev1.BasicAuthPasswordKey]), Present: secret.ResourceVersion, SecretName: secret.Name,
+		Format: newest.Format,
 	}
 	if newest.After.UID == string(secret.UID) { // otherwise the Secret was recreated, and its versions begin later
 		password.Replaced = newest.After.ResourceVersion
