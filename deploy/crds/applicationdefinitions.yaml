@@ -107,8 +107,8 @@ spec:
                           type: string
                           description: >-
                             apr1 (htpasswd, nginx auth_basic), bcrypt, mysql-native (MariaDB), plaintext (for engines that
-                            accept no hash), scram-sha-256 (PostgreSQL) or sha256 (ClickHouse). A webhook format uses any
-                            other name, which the credential shows.
+                            accept no hash), scram-sha-256 (PostgreSQL), sha256 (ClickHouse) or valkey.sha256 (Valkey). A webhook
+                            format uses any other name, which the credential shows.
                         kind:
                           type: string
                           description: BuiltIn (the default) or Webhook.

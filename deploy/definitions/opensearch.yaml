@@ -3,6 +3,8 @@ apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:
   name: opensearch
+  annotations:
+    mintlog.github.io/password-policy: four-classes
 spec:
   application:
     kind: OpenSearch

@@ -3,6 +3,9 @@ apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:
   name: postgres
+  annotations:
+    mintlog.github.io/max-username-length: "63"
+    mintlog.github.io/invalid-usernames: public,none
 spec:
   application:
     kind: Postgres

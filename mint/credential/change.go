@@ -213,7 +213,11 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 	if err != nil {
 		return draft{}, err
 	}
-	password, err := format.NewPassword(m.Random)
+	generate := block.NewPassword
+	if r.operation == ledger.Revoke && block.Format.Kind == definition.BuiltIn {
+		generate = format.NewFourClassPassword // as for an account with a Secret
+	}
+	password, err := generate(m.Random)
 	if err != nil {
 		return draft{}, err
 	}

@@ -95,8 +95,9 @@ func partition(declared []declaration, rivals rivals, recorded func(string) (str
 // A declaration is one account that some source yields.
 type declaration struct {
 	Account
-	platform bool
-	problem  string // why it cannot be served, whatever else is declared
+	platform     bool
+	problem      string // why it cannot be served, whatever else is declared
+	problemIfNew string // why it cannot be served, unless it already has a Secret
 }
 
 // declared are the declarations of all sources, sorted by name. What has one username and one Secret name is one
@@ -111,6 +112,7 @@ func (b Block) declared(ctx context.Context, app webhook.Application, webhooks W
 	}
 	for _, d := range all {
 		d.resolve(app.Release)
+		d.problemIfNew = b.rules.usernameProblem(d.Username)
 		id := identity{username: d.Username, segment: d.Segment}
 		if d.Segment == "" {
 			id.unnamed = d.Name
@@ -208,6 +210,9 @@ func (d declaration) refusal(rivals rivals, recorded func(string) (string, bool)
 		return d.problem
 	}
 	holder, held := recorded(d.Segment)
+	if !held && d.problemIfNew != "" {
+		return d.problemIfNew
+	}
 	if held && holder != d.Username {
 		return "the Secret of its name holds another username, which keeps it"
 	}

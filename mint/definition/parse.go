@@ -53,7 +53,8 @@ type Block struct {
 	ValuesPath   ValuesPath        `json:"valuesPath"`   // where the stored form goes in the values, if it does
 	Status       *Status           `json:"status"`       // who knows whether the engine has applied a password, nil if nobody does
 
-	defaults *defaults // of the kind's openAPISchema
+	defaults *defaults   // of the kind's openAPISchema
+	rules    engineRules // from the definition's annotations
 }
 
 // A Format is how a kind's passwords are stored.

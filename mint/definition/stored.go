@@ -20,7 +20,7 @@ func (b Block) Stored(ctx context.Context, kind string, webhooks Webhooks, rando
 // sees, or, where the format allows, a form that no password opens.
 func (b Block) Unissued(ctx context.Context, kind string, webhooks Webhooks, random io.Reader, a Account) ([]byte, error) {
 	if b.Format.Kind == Webhook {
-		password, err := format.NewPassword(random)
+		password, err := b.NewPassword(random)
 		if err != nil {
 			return nil, err
 		}

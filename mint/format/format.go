@@ -41,6 +41,8 @@ var builtIn = map[string]form{
 	"plaintext":     without(plaintext, "<the password itself>"),
 	"scram-sha-256": {limits: []bound{scramIterations}, make: scramSHA256, shape: scramShape, unissued: scramUnissued},
 	"sha256":        without(sha256Hex, "<64 lower-case hex digits>"),
+	// A webhook format cannot have a dot in its name, so this one displaces none.
+	"valkey.sha256": without(valkeySHA256, "#<64 lower-case hex digits>"),
 }
 
 // without is a form that has no parameters.
@@ -83,7 +85,7 @@ func Unissued(name string, p Parameters, random io.Reader, username string) ([]b
 	if f.unissued != nil {
 		return f.unissued(p, random)
 	}
-	password, err := NewPassword(random)
+	password, err := NewFourClassPassword(random) // if the engine's policy rejected it, the old password would keep working
 	if err != nil {
 		return nil, err
 	}
@@ -115,6 +117,11 @@ func mysqlNative(_ io.Reader, _, password string) ([]byte, error) {
 func sha256Hex(_ io.Reader, _, password string) ([]byte, error) {
 	sum := sha256.Sum256([]byte(password))
 	return []byte(hex.EncodeToString(sum[:])), nil
+}
+
+// valkeySHA256 is a hashed password in an ACL rule of Valkey or Redis.
+func valkeySHA256(_ io.Reader, _, password string) ([]byte, error) {
+	return fmt.Appendf(nil, "#%x", sha256.Sum256([]byte(password))), nil
 }
 
 // plaintext is for engines that compare the password itself.

@@ -21,6 +21,24 @@ func NewPassword(random io.Reader) (string, error) {
 	return string(password), nil
 }
 
+// NewFourClassPassword generates a password for engines that demand four character classes. It has PasswordLength characters
+// and 179 bits: an upper-case letter, a lower-case letter, a digit and "-", which needs no escaping, then letters and digits.
+func NewFourClassPassword(random io.Reader) (string, error) {
+	text, err := NewPassword(random)
+	if err != nil {
+		return "", err
+	}
+	password := []byte(text)
+	for i, class := range []string{alphabet[:26], alphabet[26:52], alphabet[52:], "-"} {
+		character, err := draw(random, class, 1)
+		if err != nil {
+			return "", fmt.Errorf("generate a password: %w", err)
+		}
+		password[i] = character[0]
+	}
+	return string(password), nil
+}
+
 // draw draws so many of the letters, each as likely as any other.
 func draw(random io.Reader, letters string, count int) ([]byte, error) {
 	fair := 256 / len(letters) * len(letters) // bytes from here on would favour the first letters

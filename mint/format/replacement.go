@@ -17,6 +17,10 @@ func Replacement(name string, random io.Reader, stored []byte) ([]byte, error) {
 	if _, ok := builtIn[name]; ok {
 		return Unissued(name, Parameters{}, random, "")
 	}
+	plaintextWithoutLedger := name == "" && looksGenerated(stored)
+	if plaintextWithoutLedger || !drawn.Match(stored) {
+		return Unissued("plaintext", Parameters{}, random, "")
+	}
 	var failure error
 	redrawn := drawn.ReplaceAllFunc(stored, func(run []byte) []byte {
 		letters := alphabet
@@ -36,9 +40,11 @@ func Replacement(name string, random io.Reader, stored []byte) ([]byte, error) {
 	if failure != nil {
 		return nil, fmt.Errorf("generate a stored form: %w", failure)
 	}
-	if !drawn.Match(stored) {
-		password, err := NewPassword(random)
-		return []byte(password), err
-	}
 	return redrawn, nil
+}
+
+// looksGenerated tells a password of this package from a hash.
+func looksGenerated(stored []byte) bool {
+	consistsOf := func(characters string) bool { return len(bytes.Trim(stored, characters)) == 0 }
+	return len(stored) == PasswordLength && consistsOf(alphabet+"-") && !consistsOf("0123456789abcdefABCDEF")
 }

@@ -164,6 +164,9 @@ func ReadDefinition(u *unstructured.Unstructured) *Definition {
 	if block, found, _ := unstructured.NestedFieldNoCopy(u.Object, "spec", "credentials"); found && block != nil {
 		d.HasBlock = true
 		d.Block, d.Err = definition.Parse(block)
+		if d.Err == nil {
+			d.Block, d.Err = d.Block.WithAnnotations(u.GetAnnotations())
+		}
 		openAPISchema, _, _ := unstructured.NestedString(u.Object, "spec", "application", "openAPISchema")
 		d.Block = d.Block.WithDefaults(openAPISchema)
 	}

@@ -3,6 +3,7 @@
 package compat_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +36,47 @@ func TestRollback(t *testing.T) {
 			require.NoError(t, i.LayAPI(t.Context()))
 			i.change(sandbox.Call{Person: sandbox.Jane, Path: unread + "/mint"})
 			i.awaitStrictVerify(binary)
+		})
+	}
+}
+
+// TestRollbackDefinitions has each release mint and revoke accounts that the current server created from today's definitions.
+func TestRollbackDefinitions(t *testing.T) {
+	for entry := range strings.SplitSeq(*releases, ",") {
+		release, binary, ok := strings.Cut(entry, "=")
+		require.True(t, ok, "-releases is required")
+		t.Run(release, func(t *testing.T) {
+			if !atLeast(release, "0.5.0") {
+				t.Skip("it predates some of the definitions")
+			}
+			i := newInstallation(t, sandbox.Open(t, sandbox.Options{Apiservers: 1}))
+			current, err := i.RunAll(t.Context())
+			require.NoError(t, err)
+			files, err := filepath.Glob("../../deploy/definitions/*.yaml")
+			require.NoError(t, err)
+			require.NotEmpty(t, files)
+			var credentials []string
+			for _, file := range files {
+				manifest := readFile(t, file)
+				require.NoError(t, i.ApplyManifest(t.Context(), "", manifest))
+				kind := parse[struct {
+					Spec struct{ Application struct{ Kind string } }
+				}](t, manifest).Spec.Application.Kind
+				names, err := i.ApplyAccountSet(t.Context(), sandbox.TenantAcme, kind, strings.ToLower(kind), "app")
+				require.NoError(t, err)
+				i.kubectl(sandbox.Jane, "credentials mint "+names[0])
+				credentials = append(credentials, names[0])
+			}
+			require.NoError(t, current.Stop())
+			i.write(auditLogFile, nil)
+			i.start(binary, withoutPolicies)
+			require.NoError(t, i.LayAPI(t.Context()))
+			for _, name := range credentials {
+				if name != "valkeyhashed.app" || atLeast(release, "0.6.0") {
+					i.kubectl(sandbox.Jane, "credentials mint --yes "+name)
+				}
+				i.kubectl(sandbox.Jane, "credentials revoke --yes "+name)
+			}
 		})
 	}
 }

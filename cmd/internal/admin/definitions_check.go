@@ -76,6 +76,9 @@ func (c *Check) Run(ctx context.Context) *Report {
 
 // schemaWarnings are likely typos. They do not stop a kind from being served: values need not be in the schema.
 func (s Subject) schemaWarnings() (warnings []string) {
+	if len(validation.IsValidLabelValue(s.Kind)) > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s: no application can have the kind %q: it must be a word like MailRelay", s.Name, s.Kind))
+	}
 	schema, err := definition.ParseSchema(s.schema)
 	if err == nil {
 		err = schema.CheckBlock(s.Block)

@@ -23,6 +23,10 @@ func TestDefinitionsCheckValidatesNames(t *testing.T) {
 	}
 	_, err = runDefinitions(t, string(text), "-", "--release", "My Shop")
 	assert.ErrorContains(t, err, "--release must be")
+
+	out, err := runDefinitions(t, strings.Replace(string(text), "kind: Plaintext", "kind: Plaintext.", 1), "-", "--strict")
+	assert.Error(t, err)
+	assert.Contains(t, out, "no application can have the kind")
 }
 
 func TestEngineDefinitionsHaveTheDocumentedFormatAndRefuseSystemUsers(t *testing.T) {
@@ -35,6 +39,8 @@ func TestEngineDefinitionsHaveTheDocumentedFormatAndRefuseSystemUsers(t *testing
 		{"opensearch", "plaintext", "admin"},
 		{"rabbitmq", "plaintext", "default_user_x"},
 		{"valkey", "plaintext", "_operator"},
+		{"valkeyhashed", "valkey.sha256", "_operator"},
+		{"mysql", "plaintext", strings.Repeat("a", 33)},
 		{"nats", "bcrypt", ""},
 	} {
 		file, values := "deploy/definitions/"+c.name+".yaml", "users: {app: {}}"

@@ -36,6 +36,8 @@ definitions:
   rabbitmq: false
   # Kind `Valkey`: users of a ValkeyCluster, in plaintext.
   valkey: false
+  # Kind `ValkeyHashed`: users of a ValkeyCluster, as SHA-256 hashes.
+  valkeyHashed: false
 
 # The container image.
 image:

@@ -3,6 +3,9 @@ apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:
   name: mysql
+  annotations:
+    mintlog.github.io/password-policy: four-classes
+    mintlog.github.io/max-username-length: "32"
 spec:
   application:
     kind: MySQL
