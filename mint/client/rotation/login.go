@@ -94,7 +94,9 @@ func (s *switcher) revoke(ctx context.Context, seen *observation, i int) error {
 	if err != nil || reported || c.Name != s.Leaked {
 		return err
 	}
-	s.warn("the engine does not report whether it has applied the revoke of " + c.Name + ", and the leaked password works until it has")
+	if !s.canCheckRefusal(seen.Target.Previous) {
+		s.warn("the engine does not report whether it has applied the revoke of " + c.Name + ", and the leaked password works until it has")
+	}
 	return s.settle(ctx)
 }
 

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,7 +34,8 @@ type namespace struct {
 	secrets     map[string]*corev1.Secret
 	deployments map[string]deployment
 	pods        []runningPod
-	reverts     bool // a tool removes each restart annotation at once
+	reverts     bool   // a tool removes each restart annotation at once
+	engineState string // Applied if empty
 
 	afterWrite func(path string)
 	output     string // of the last run
@@ -260,7 +262,7 @@ func (n *namespace) serveCredential(_ *http.Request, path string, writes bool) a
 		TypeMeta: metav1.TypeMeta{Kind: v1alpha1.CredentialKind}, ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
 		Spec: v1alpha1.CredentialSpec{TargetSecret: a.targetSecret},
 		Status: v1alpha1.CredentialStatus{
-			Password: v1alpha1.PasswordStatus{Origin: a.origin, Revision: a.revision}, Engine: &v1alpha1.EngineStatus{State: v1alpha1.EngineApplied},
+			Password: v1alpha1.PasswordStatus{Origin: a.origin, Revision: a.revision}, Engine: &v1alpha1.EngineStatus{State: cmp.Or(n.engineState, v1alpha1.EngineApplied)},
 			History: []v1alpha1.Operation{{ID: id, Revision: a.revision, At: at}},
 		},
 	}

@@ -59,13 +59,16 @@ type Options struct {
 	Settle time.Duration
 	// LoginCheck, if set, is called before any change and prepares a check of a login's password.
 	LoginCheck func(v1alpha1.CredentialSpec) (LoginFunc, error)
+	// RefusalCheck, if set, prepares a check that blocks until the engine refuses a password. It follows the revoke, if the run
+	// has seen the old password in the Secret.
+	RefusalCheck func(v1alpha1.CredentialSpec) (LoginFunc, error)
 	// DryRun runs all checks and changes nothing.
 	DryRun bool
 	// Progress receives one line per step. Lines never contain a password, but may quote the server.
 	Progress func(line string)
 }
 
-// A LoginFunc blocks until the engine accepts the password.
+// A LoginFunc blocks until the engine accepts the password or, for Options.RefusalCheck, refuses it.
 type LoginFunc func(ctx context.Context, password string) error
 
 func invalid(format string, args ...any) error {

@@ -62,8 +62,12 @@ func (s *switcher) credential(seen *observation, name string) *v1alpha1.Credenti
 func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *planner.Plan) (err error) {
 	mints := plan.Mint != "" || plan.ThenMint != ""
 	if s.LoginCheck == nil {
-		if mints && s.Settle <= 0 && !slices.ContainsFunc(seen.credentials[:], reportsStatus) {
+		switch {
+		case !mints, slices.ContainsFunc(seen.credentials[:], reportsStatus):
+		case s.Settle <= 0:
 			return fmt.Errorf("%w: %w for %s", ErrInvalid, client.ErrEngineUnknown, cmp.Or(plan.Mint, plan.ThenMint))
+		case !plan.NotDue:
+			s.warn("--settle checks nothing, so clients are locked out if the engine is late or rejects the new password: set --address for a login check")
 		}
 		return nil
 	}

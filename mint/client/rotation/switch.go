@@ -49,6 +49,9 @@ type switcher struct {
 	reported  map[string]bool     // summaries and warnings, which a repeated step must not print again
 	began     bool                // its first checks have passed
 
+	known   map[passwordKey]string // the passwords that it has seen in the Secret
+	refused passwordKey            // the last one that the engine has refused
+
 	podsAtWrite sets.Set[types.UID] // those that existed when it wrote the Secret; nil if unknown
 }
 
@@ -76,7 +79,7 @@ func newSwitcher(config *rest.Config, o Options) (*switcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &switcher{Options: o, secrets: core.Secrets(o.Namespace), pods: core.Pods(o.Namespace), reported: map[string]bool{}}
+	s := &switcher{Options: o, secrets: core.Secrets(o.Namespace), pods: core.Pods(o.Namespace), reported: map[string]bool{}, known: map[passwordKey]string{}}
 	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
 		Secret: o.Secret, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
 		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder,
@@ -163,6 +166,7 @@ func (s *switcher) decide(ctx context.Context) (*observation, planner.Step, erro
 	if err != nil {
 		return nil, planner.Step{}, err
 	}
+	s.rememberPasswords(seen)
 	step := s.run.Next(&seen.Observation)
 	switch {
 	case step.Action == planner.Stop:
@@ -195,6 +199,11 @@ func errorOf(p *planner.Problem) error {
 // take sends the requests of a step.
 func (s *switcher) take(ctx context.Context, seen *observation, step *planner.Step) (err error) {
 	s.warn(step.Warnings...)
+	if step.Revoked != "" {
+		if err := s.confirmRevoke(ctx, s.credential(seen, step.Revoked), seen.Target.Previous); err != nil {
+			return err
+		}
+	}
 	switch step.Action {
 	case planner.Write, planner.Mint:
 		_, err = s.writeTarget(ctx, seen.secret, step.Record, step.Rollback, nil)

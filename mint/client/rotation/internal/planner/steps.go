@@ -284,6 +284,7 @@ func (s *situation) finish() Step {
 	case !s.old.Revoked:
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because its password has changed since the switch began.")
 	default:
+		step.Revoked = s.old.Credential
 		step.Report = append(step.Report, "Revoked "+s.old.Credential+".", "Its open sessions stay connected. If the password has leaked, terminate them.")
 	}
 	s.finished = true

@@ -106,6 +106,7 @@ type Step struct {
 	Rollback bool // the Secret has a rollback after this write
 	Login    int  // an index of Observation.Logins
 	Workload string
+	Revoked  string   // the credential that Report calls revoked, which the engine should confirm first
 	Report   []string // to print after the step; for Wait, the reason
 	Warnings []string // to print before the step, unless a plan has printed them
 	Problem  *Problem // for Stop; for Wait, what the reason names
