@@ -166,3 +166,18 @@ func TestMainPackageSize(t *testing.T) {
 		})
 	}
 }
+
+func TestEngineClientsStayInThePlugin(t *testing.T) {
+	linksClients := map[string]bool{module + "cmd/kubectl-credentials": true, module + "cmd/mintlog": false, module + "cmd/mintlog-audit": false}
+	for _, p := range packages(t) {
+		want, isProgram := linksClients[p.ImportPath]
+		if !isProgram {
+			continue
+		}
+		delete(linksClients, p.ImportPath)
+		for _, client := range []string{"/pgx/", "/go-sql-driver/", "/redigo/", "/mongo-driver/", "/amqp091-go"} {
+			assert.Equal(t, want, strings.Contains(strings.Join(p.Deps, " "), client), "%s and %s", p.ImportPath, client)
+		}
+	}
+	assert.Empty(t, linksClients)
+}

@@ -55,7 +55,7 @@ func (f *form) add(cmd *cobra.Command) {
 	flags.StringVar(&f.scheme, "scheme", "postgresql", "URI scheme, for -o uri.")
 	flags.StringVar(&f.host, "host", "", "Database HOST or HOST:PORT. Required for -o netrc and uri; optional for dotenv, env, pgpass and secret.")
 	flags.Uint16Var(&f.port, "port", 0, "Database port, for -o dotenv, env, pgpass, secret and uri.")
-	flags.StringVar(&f.database, "database", "", "Database name, for -o dotenv, env, pgpass, secret and uri.")
+	flags.StringVar(&f.database, "database", "", "Database name, for the login check and for -o dotenv, env, pgpass, secret and uri.")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formNames, cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -65,6 +65,9 @@ func (f *form) check(cmd *cobra.Command) error {
 		return usage("--output must be one of %s, not %q", strings.Join(formNames, ", "), f.name)
 	}
 	for flag, forms := range formFlags {
+		if flag == "database" && cmd.Flags().Changed("address") {
+			continue
+		}
 		if cmd.Flags().Changed(flag) && !slices.Contains(forms, f.name) {
 			return usage("--%s applies only to -o %s", flag, strings.Join(forms, ", "))
 		}

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -13,55 +14,63 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/plugin/login"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
 const (
-	postgresql = "postgresql"
-	mariadb    = "mariadb"
-
 	tlsVerify  = "verify-full"
 	tlsRequire = "require"
 	tlsDisable = "disable"
 )
 
 var (
-	tlsModes     = []string{tlsVerify, tlsRequire, tlsDisable}
-	defaultPorts = map[string]uint16{postgresql: 5432, mariadb: 3306}
-	hostname     = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+	tlsModes    = []string{tlsVerify, tlsRequire, tlsDisable}
+	engineNames = slices.Sorted(maps.Keys(login.Engines))
+	hostname    = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 )
 
 // loginFlags say where and how to log in.
 type loginFlags struct {
 	Address                 string
-	engine, database        string
+	engine, database, path  string
 	tlsMode, tlsCA, tlsName string
+	backoff                 time.Duration
+	set                     *pflag.FlagSet
 }
 
 // Add registers the flags.
 func (f *loginFlags) Add(cmd *cobra.Command) {
-	flags := cmd.Flags()
+	flags := pflag.NewFlagSet("login", pflag.ContinueOnError)
 	flags.StringVar(&f.Address, "address", "", "Database address for the login check, as HOST or HOST:PORT.")
-	flags.StringVar(&f.engine, "engine", "", "Engine for the login check: postgresql or mariadb. Detected from the credential by default.")
-	flags.StringVar(&f.database, "database", "", "Database for the login check. On PostgreSQL, the login needs CONNECT on it. Behind a pooler, it must be one that the pooler serves.")
+	flags.StringVar(&f.engine, "engine", "", "Engine for the login check: "+strings.Join(engineNames, ", ")+". Detected from the credential by default.")
+	if cmd.Flags().Lookup("database") == nil { // mint has its own
+		flags.StringVar(&f.database, "database", "", "Database for the login check. On PostgreSQL, the login needs CONNECT on it. Behind a pooler, it must be one that the pooler serves. On MongoDB it is the authentication database, and on RabbitMQ the virtual host.")
+	}
+	flags.StringVar(&f.path, "http-path", "/", "Path that requires the password, for a login check over HTTP.")
+	flags.DurationVar(&f.backoff, "login-backoff", 0, "Minimum pause after a refused login, for engines that lock an account after failed logins.")
 	flags.StringVar(&f.tlsMode, "tls", tlsVerify, "TLS mode for the login check: verify-full, require (any certificate) or disable.")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "PEM file with the database's CA. Defaults to the system roots.")
 	flags.StringVar(&f.tlsName, "tls-name", "", "Expected name in the database's certificate. Defaults to the host of --address.")
-	_ = cmd.RegisterFlagCompletionFunc("engine", cobra.FixedCompletions([]string{postgresql, mariadb}, cobra.ShellCompDirectiveNoFileComp))
+	f.set = flags
+	cmd.Flags().AddFlagSet(flags)
+	_ = cmd.RegisterFlagCompletionFunc("engine", cobra.FixedCompletions(engineNames, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("tls", cobra.FixedCompletions(tlsModes, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // Given returns the name of one of the flags that was set, or "".
-func (f *loginFlags) Given(cmd *cobra.Command) string {
-	for _, name := range []string{"address", "engine", "database", "tls", "tls-ca", "tls-name"} {
-		if cmd.Flags().Changed(name) {
-			return name
+func (f *loginFlags) Given() (name string) {
+	f.set.VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed {
+			name = cmp.Or(name, flag.Name)
 		}
-	}
-	return ""
+	})
+	return name
 }
 
 // Validate checks the flags without any I/O.
@@ -72,8 +81,12 @@ func (f *loginFlags) Validate() error {
 		return errors.New("a login check requires --address")
 	case err != nil:
 		return fmt.Errorf("--address %w", err)
-	case f.engine != "" && defaultPorts[f.engine] == 0:
-		return fmt.Errorf("--engine must be postgresql or mariadb, not %q", f.engine)
+	case f.engine != "" && !slices.Contains(engineNames, f.engine):
+		return fmt.Errorf("--engine must be one of %s, not %q", strings.Join(engineNames, ", "), f.engine)
+	case !strings.HasPrefix(f.path, "/"):
+		return errors.New("--http-path must start with /")
+	case f.backoff < 0:
+		return errors.New("--login-backoff must not be negative")
 	case !slices.Contains(tlsModes, f.tlsMode):
 		return fmt.Errorf("--tls must be one of %s, not %q", strings.Join(tlsModes, ", "), f.tlsMode)
 	case f.tlsMode != tlsVerify && (f.tlsCA != "" || f.tlsName != ""):
@@ -103,28 +116,20 @@ func splitAddress(address string) (host string, port uint16, err error) {
 }
 
 // Account prepares to log in to a credential's account.
-func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*loginAccount, error) {
-	a := &loginAccount{engine: cmp.Or(f.engine, detectEngine(spec)), username: spec.Username, database: f.database}
-	if a.engine == "" {
+func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*login.Account, error) {
+	engine, known := login.Engines[cmp.Or(f.engine, login.Detect(spec.Application.Kind, spec.Format))]
+	if !known {
 		return nil, fmt.Errorf("cannot detect the engine of kind %q: set --engine", spec.Application.Kind)
 	}
 	host, port, err := splitAddress(f.Address)
 	if err != nil {
 		return nil, fmt.Errorf("--address %w", err)
 	}
-	a.host, a.port = host, cmp.Or(port, defaultPorts[a.engine])
-	a.tls, err = f.tlsConfig(host)
-	return a, err
-}
-
-func detectEngine(spec v1alpha1.CredentialSpec) string {
-	switch strings.ToLower(spec.Application.Kind) {
-	case "postgres", "postgresql":
-		return postgresql
-	case "mariadb", "mysql":
-		return mariadb
-	}
-	return map[string]string{"scram-sha-256": postgresql, "mysql-native": mariadb}[spec.Format]
+	config, err := f.tlsConfig(host)
+	return &login.Account{
+		Engine: engine, Host: host, Port: cmp.Or(port, engine.DefaultPort(config != nil)), TLS: config,
+		Username: spec.Username, Database: f.database, Path: f.path, Backoff: f.backoff,
+	}, err
 }
 
 func (f *loginFlags) tlsConfig(host string) (*tls.Config, error) {

@@ -40,6 +40,8 @@ type minting struct {
 	yes    bool
 
 	unlessSwitched bool
+	login          loginFlags
+	timeout        time.Duration // of the login check
 }
 
 func newMint(c *connection) *cobra.Command {
@@ -56,6 +58,8 @@ password may be in use, the command asks for confirmation. In scripts, use:
   --if-id ID              only if ID is still the newest history entry
   --yes                   unconditionally
 To rotate without locking clients out, use switch.
+
+With --address the command delivers the password, then waits until it logs in.
 
 With --to-kms the password is stored in a KMS and never shown. If the KMS
 already has the current password, nothing changes, unless --yes, --if-id or an
@@ -93,7 +97,9 @@ Only the password goes to standard output; messages go to standard error.`,
 	m.changeFlags.add(cmd)
 	m.form.add(cmd)
 	m.vault.add(cmd)
+	m.login.Add(cmd)
 	flags := cmd.Flags()
+	flags.DurationVar(&m.timeout, "timeout", 3*time.Minute, "Time limit for the login check.")
 	flags.StringVar(&m.origin, "if-origin", "", "Proceed only if the current password has this origin: "+strings.Join(origins, ", ")+".")
 	flags.StringVar(&m.toFile, "to-file", "", "Write to a new file with mode 0600 instead of standard output.")
 	flags.BoolVarP(&m.yes, "yes", "y", false, "Replace a password that may be in use without asking.")
@@ -119,6 +125,9 @@ func (m *minting) check(cmd *cobra.Command, t terminal) error {
 	if err := m.form.check(cmd); err != nil {
 		return err
 	}
+	if err := m.checkLoginFlags(cmd); err != nil {
+		return err
+	}
 	return m.vault.check(cmd, m)
 }
 
@@ -129,10 +138,13 @@ func (m *minting) onScreen(t terminal) bool {
 
 // run makes ready what the password goes to, and then asks for it.
 func (m *minting) run(ctx context.Context, c *client, t terminal, a call, preconditions *v1alpha1.Preconditions) error {
+	account, err := m.prepareLogin(ctx, c, a.credential)
+	if err != nil {
+		return err
+	}
 	var file *os.File
 	var kept bool
 	if m.toFile != "" {
-		var err error
 		file, err = os.OpenFile(m.toFile, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600) // it never follows or replaces what is there
 		if errors.Is(err, os.ErrExist) {
 			return other("Nothing was changed. Choose another file name.", "%s already exists", m.toFile)
@@ -173,7 +185,10 @@ func (m *minting) run(ctx context.Context, c *client, t terminal, a call, precon
 		t.say("The old one stops working once the database applies the new one.")
 	}
 	t.sayHistory(a)
-	return nil
+	if account == nil {
+		return nil
+	}
+	return m.awaitLogin(ctx, t, account, answer)
 }
 
 // deliver writes the answer to where it was asked for. Nothing here quotes the password.

@@ -127,7 +127,7 @@ const exitCodes = `Exit codes:
   4  credential not found (404), or the API is not installed
   5  conflict: a precondition failed, or another change came first
   6  temporary failure (429, 503, request timeout, no connection)
-  7  wait, switch or adopt timed out
+  7  wait, switch, adopt or the login check of mint timed out
   8  list --exit-code listed a credential`
 
 func newRoot(t terminal) *cobra.Command {

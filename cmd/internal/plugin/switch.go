@@ -14,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
+	"github.com/mintlog/mintlog/cmd/internal/plugin/login"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
@@ -42,7 +43,8 @@ can restart, names the other pods, and revokes the leaked login last. Open
 database sessions survive a revoke.
 
 If the engine's operator does not report which password it has applied, set
---address for a login check, or --settle.
+--address. The command then checks that the new password logs in, and that the
+old one is refused. --settle only waits, and checks nothing.
 
 The target Secret holds the password in plaintext.`
 
@@ -90,7 +92,7 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
 	flags.Var(cli.Text{Value: &s.uri, Check: s.noteURI}, "uri", "Add this connection URI, with the username and password inserted. Later switches update it without this flag.")
 	flags.StringVar(&s.options.URIKey, "uri-key", "uri", "Secret key for --uri.")
-	flags.DurationVar(&s.options.Settle, "settle", 0, "Time to allow the engine to apply the password before the Secret is updated.")
+	flags.DurationVar(&s.options.Settle, "settle", 0, "Time to wait before the Secret is updated. A delay does not prove that the password works: use --address.")
 	flags.DurationVar(&s.timeout, "timeout", 15*time.Minute, "Time limit for the whole switch.")
 	flags.StringVar(&s.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
 	flags.Lookup("dry-run").NoOptDefVal = "server"
@@ -162,19 +164,25 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 			return usage("--uri must be SCHEME://HOST[:PORT][/DATABASE]")
 		}
 	}
-	if s.login.Given(cmd) == "" {
+	if s.login.Given() == "" {
 		return nil
 	}
-	o.LoginCheck = s.loginCheck
+	o.LoginCheck, o.RefusalCheck = s.check(login.Account.WaitAccepted), s.check(login.Account.WaitRefused)
 	return invalidLoginFlags(s.login.Validate())
 }
 
-func (s *switchFlags) loginCheck(spec v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
-	account, err := s.login.Account(spec)
-	if err != nil {
-		return nil, invalidLoginFlags(err)
+type loginWait func(account login.Account, ctx context.Context, password string, progress func(string)) error
+
+// check adapts a wait to rotation.Options.
+func (s *switchFlags) check(wait loginWait) func(v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
+	progress := func(pending string) { s.options.Progress("Waiting: " + pending + ".") }
+	return func(spec v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
+		account, err := s.login.Account(spec)
+		if err != nil {
+			return nil, invalidLoginFlags(err)
+		}
+		return func(ctx context.Context, password string) error { return wait(*account, ctx, password, progress) }, nil
 	}
-	return func(ctx context.Context, password string) error { return account.Wait(ctx, password, nil) }, nil
 }
 
 func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
@@ -238,7 +246,7 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 		f.hint += "\nIf adopt created this schedule, add the workload with: " + adoptCommand(c, request, "--every", s.ifOlder)
 	}
 	if errors.Is(err, api.ErrEngineUnknown) {
-		f.hint += " Set --address for a login check, or --settle DURATION."
+		f.hint += " Set --address for a login check, or --settle DURATION to wait without one."
 	}
 	return f
 }

@@ -33,8 +33,8 @@ selected by --id.
 
   applied     the engine's operator reports that it has applied the password
   attributed  the history shows who made the change
-  login       PostgreSQL or MariaDB at --address accepts the password that is
-              read from standard input
+  login       the engine at --address accepts the password that is read from
+              standard input
 
 If the operator does not report which password it has applied, --for applied
 fails immediately with exit code 1.`,
@@ -78,8 +78,8 @@ func (w *waiting) check(cmd *cobra.Command) error {
 		return invalidLoginFlags(w.login.Validate())
 	case conditions[w.until] == nil:
 		return usage("--for must be applied, attributed or login, not %q", w.until)
-	case w.login.Given(cmd) != "":
-		return usage("--%s requires --for login", w.login.Given(cmd))
+	case w.login.Given() != "":
+		return usage("--%s requires --for login", w.login.Given())
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (w *waiting) waitForLogin(ctx context.Context, c *client, t terminal, name 
 	if err != nil {
 		return invalidLoginFlags(err)
 	}
-	err = account.Wait(ctx, password, t.sayWaiting)
+	err = account.WaitAccepted(ctx, password, t.sayWaiting)
 	if f := unfinishedWait(err, w.timeout, "The password may be pending or already replaced. See "+c.call(name).history()); f != nil {
 		return f
 	}

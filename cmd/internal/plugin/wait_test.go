@@ -84,7 +84,7 @@ func TestFlagsOfAWaitThatCannotStandTogetherAreToldBeforeAnythingIsAsked(t *test
 	f("requires --address", "secret", "--for=login")
 	f("--for login", "", "--for=applied", "--address=h")
 	f("--id", "secret", "--for=login", "--address=h", "--id=x")
-	f("--engine", "secret", "--for=login", "--address=h", "--engine=redis")
+	f("--engine", "secret", "--for=login", "--address=h", "--engine=oracle")
 	f("--tls", "secret", "--for=login", "--address=h", "--tls=prefer")
 	f("--tls-ca", "secret", "--for=login", "--address=h", "--tls=disable", "--tls-ca=f")
 	f("HOST:PORT", "secret", "--for=login", "--address=h:p")

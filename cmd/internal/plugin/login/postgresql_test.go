@@ -1,4 +1,4 @@
-package plugin
+package login
 
 import (
 	"net"
@@ -27,7 +27,7 @@ func TestDatabaseErrorBeforeAuthentication(t *testing.T) {
 			backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: code})
 			_ = backend.Flush()
 		}()
-		a := &loginAccount{engine: postgresql, host: "127.0.0.1", port: netip.MustParseAddrPort(listener.Addr().String()).Port(), username: "app"}
-		assert.ErrorContains(t, a.Wait(t.Context(), "wrong", nil), "set --database")
+		a := Account{Engine: Engines["postgresql"], Host: "127.0.0.1", Port: netip.MustParseAddrPort(listener.Addr().String()).Port(), Username: "app"}
+		assert.ErrorContains(t, a.WaitAccepted(t.Context(), "wrong", nil), "set --database")
 	}
 }

@@ -1,0 +1,48 @@
+package login
+
+import (
+	"cmp"
+	"strings"
+)
+
+// An Engine is the way to log in to one kind of server.
+type Engine struct {
+	port, tlsPort uint16
+	login         attempt
+	// controls get a random password, and must all be refused. They detect a server that admits anyone.
+	controls []attempt
+}
+
+// Engines has the values of --engine.
+var Engines = map[string]Engine{
+	"clickhouse": {8123, 8443, clickHouseLogin, []attempt{clickHouseLogin}},
+	"http":       {80, 443, httpLogin, []attempt{httpLogin}},
+	"mariadb":    {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}},
+	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}},
+	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}},
+	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}},
+	"opensearch": {9200, 9200, httpLogin, []attempt{httpLogin}},
+	"postgresql": {5432, 5432, postgresLogin, nil}, // with SCRAM, the server proves that it knows the password
+	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}},
+	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}},
+	"valkey":     {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}},
+}
+
+var (
+	engineOfFormat = map[string]string{"scram-sha-256": "postgresql", "mysql-native": "mariadb", "valkey.sha256": "valkey", "apr1": "http"}
+	engineOfKind   = map[string]string{"postgres": "postgresql", "htpasswd": "http"}
+)
+
+// Detect returns the likely name of a credential's engine, which may not be in Engines.
+func Detect(kind, format string) string {
+	kind = strings.ToLower(kind)
+	return cmp.Or(engineOfFormat[format], engineOfKind[kind], kind)
+}
+
+// DefaultPort returns the port on which the engine usually listens.
+func (e Engine) DefaultPort(withTLS bool) uint16 {
+	if withTLS {
+		return e.tlsPort
+	}
+	return e.port
+}

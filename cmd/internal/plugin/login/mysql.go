@@ -1,0 +1,71 @@
+package login
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+func mysqlLogin(ctx context.Context, a Account, password string) result {
+	return a.mysqlResult(mysqlConnect(ctx, a, password))
+}
+
+// mysqlUnknownUser uses a random name, because a wrong password could lock the real account. The server hides that a name is
+// unknown behind the method or state of an arbitrary account, so any of its objections counts as a refusal.
+func mysqlUnknownUser(ctx context.Context, a Account, password string) result {
+	a.Username, a.Database = "mintlog-check-"+rand.Text()[:8], ""
+	err := mysqlConnect(ctx, a, password)
+	if _, replied := errors.AsType[*mysql.MySQLError](err); replied || isUnsupportedMySQLMethod(err) {
+		return wrongPassword
+	}
+	return a.mysqlResult(err)
+}
+
+func mysqlConnect(ctx context.Context, a Account, password string) error {
+	config := mysql.NewConfig()
+	config.Net, config.Addr, config.DBName, config.TLS = "tcp", a.Address(), a.Database, a.TLS
+	config.User, config.Passwd = a.Username, password
+	config.Logger = &mysql.NopLogger{}
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return err
+	}
+	connection, err := connector.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	return connection.Close()
+}
+
+func (a Account) mysqlResult(err error) result {
+	reply, replied := errors.AsType[*mysql.MySQLError](err)
+	switch {
+	case err == nil:
+		return success
+	case errors.Is(err, mysql.ErrNoTLS):
+		return a.handshakeFailed(err)
+	case isUnsupportedMySQLMethod(err):
+		return a.unsupportedMethod(err)
+	case !replied:
+		return a.connectionFailed(err)
+	}
+	switch reply.Number {
+	case 1044, 1049: // inaccessible or unknown database, both checked after the password
+		return success
+	case 1045:
+		return wrongPassword
+	case 3159: // TLS is required
+		return result{misconfigured, reply.Error()}
+	case 3955, 4150: // too many failed logins, on MySQL and on MariaDB
+		return result{undecided, reply.Error() + " (unlock the account, and set --login-backoff)"}
+	}
+	return result{undecided, reply.Error()}
+}
+
+func isUnsupportedMySQLMethod(err error) bool {
+	refusals := []error{mysql.ErrCleartextPassword, mysql.ErrOldPassword, mysql.ErrUnknownPlugin, mysql.ErrOldProtocol}
+	return slices.ContainsFunc(refusals, func(e error) bool { return errors.Is(err, e) })
+}
