@@ -1,7 +1,7 @@
 # Run "make" to list the targets.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help env build servers tools test-short test test-all test-race test-cluster lint generate bench robustness demo release sandbox sandbox-down
+.PHONY: help env build servers tools test-short test test-all test-race test-cluster test-engines lint generate bench robustness demo release sandbox sandbox-down
 
 # Builds, tests and releases share these flags, so that each package is compiled once.
 export CGO_ENABLED := 0
@@ -49,6 +49,9 @@ test-race: servers ## run the race detector on store, ingest, projector and mint
 test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
 	@./test/tools/build.sh cluster
 	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
+
+test-engines: tools ## test every definition against its engine, including MongoDB, RabbitMQ and OpenSearch (needs micromamba)
+	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 30m -v -run '^TestConformance$$' ./test/suites/engines -slow-engines
 
 lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 	./test/tools/lint.sh

@@ -162,3 +162,6 @@ func (c *ClickHouse) query(ctx context.Context, user, password, statement string
 	}
 	return "", fmt.Errorf("ClickHouse answers %s with code %s", response.Status, code) // its message may quote a setting
 }
+
+// Address returns the host and port of the HTTP interface.
+func (c *ClickHouse) Address() string { return c.address }

@@ -1,4 +1,4 @@
-// Package engines runs the real engines whose passwords mintlog makes, as Debian packages them: on loopback, at free
+// Package engines runs the real engines whose passwords mintlog makes, from Debian or conda-forge: on loopback, at free
 // ports, with their data in temporary folders and as an unprivileged user. Each stores what it is given as a password,
 // in the way its operator gives it, so that a stored form is judged by the engine itself.
 package engines

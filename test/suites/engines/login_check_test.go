@@ -77,6 +77,15 @@ func TestPluginLoginCheck(t *testing.T) {
 	f(0, "logged in", password, pg+" --tls-name=db.example --tls-ca="+ca)
 	f(1, "TLS handshake", password, pg+" --tls-name=other.example --tls-ca="+ca)
 
+	t.Run("Redis with one shared password", func(t *testing.T) {
+		shared, err := s.LayApplication(t.Context(), sandbox.TenantAcme, "cache", "default")
+		require.NoError(t, err)
+		redis := running.redis()
+		require.NoError(t, redis.Apply(t.Context(), "default", password))
+		check := []string{"wait", shared[0], "--for=login", "--engine=redis", "--tls=disable", "--address=" + redis.Address()}
+		startPlugin(t, s, password, check...).requireExit(t, 0)
+		startPlugin(t, s, password+"x", check...).awaitMessage(t, "rejects the password")
+	})
 	t.Run("without CONNECT", func(t *testing.T) {
 		query := func(sql string) {
 			_, err := postgresql.Query(t.Context(), sql)
@@ -92,7 +101,7 @@ func TestPluginLoginCheck(t *testing.T) {
 	t.Run("behind PgBouncer", func(t *testing.T) {
 		pooler := "--tls=disable --timeout=3s --address=" + startPgBouncer(t, postgresql)
 		f(0, "logged in", password, pooler+" --database=postgres")
-		f(7, "check the password", password+"x", pooler+" --database=postgres")
+		f(7, "authentication failed (SQLSTATE 08P01); behind a pooler, check the password", password+"x", pooler+" --database=postgres")
 		for _, database := range []string{"absent", "closed"} { // 1.20 and later forward the error at once; earlier versions time out
 			command := s.Command(t.Context(), sandbox.Jane, "kubectl-credentials", strings.Fields("wait --for=login "+names[0]+" "+pooler+" --database="+database)...)
 			command.Stdin = strings.NewReader("wrong")

@@ -146,3 +146,18 @@ func lastLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	return lines[len(lines)-1]
 }
+
+// MariaDBPolicyPlugin comes with Debian's mariadb-server.
+const MariaDBPolicyPlugin = "/usr/lib/mysql/plugin/simple_password_check.so"
+
+// EnablePolicy demands four character classes. Strict validation is off, because it refuses every hash.
+func (m *MariaDB) EnablePolicy(ctx context.Context) error {
+	_, err := m.query(ctx, "root", m.password, "INSTALL SONAME 'simple_password_check'; SET GLOBAL strict_password_validation = OFF;")
+	return err
+}
+
+// AdmitAnyone restarts the server without its grant tables.
+func (m *MariaDB) AdmitAnyone(ctx context.Context) error {
+	m.process.AddArguments("--skip-grant-tables")
+	return errors.Join(m.write("init.sql", ""), m.process.Restart(ctx))
+}

@@ -152,3 +152,11 @@ func (n *Nginx) Login(ctx context.Context, username, password string) error {
 	}
 	return fmt.Errorf("nginx answers %s", response.Status)
 }
+
+// Address returns the host and port.
+func (n *Nginx) Address() string { return n.address }
+
+// AdmitAnyone reloads nginx with a site that needs no password.
+func (n *Nginx) AdmitAnyone(context.Context) error {
+	return errors.Join(n.write("site.conf", "server { listen "+n.address+"; root "+n.path("www")+"; }"), syscall.Kill(n.process.PID(), syscall.SIGHUP))
+}

@@ -23,3 +23,9 @@ func StartPostgreSQL(ctx context.Context, progress io.Writer) (*PostgreSQL, erro
 func (p *PostgreSQL) Apply(ctx context.Context, username, stored string) error {
 	return p.SetPassword(ctx, username, stored)
 }
+
+// AdmitAnyone trusts every local client.
+func (p *PostgreSQL) AdmitAnyone(ctx context.Context) error {
+	_, err := p.Query(ctx, "COPY (SELECT 'host all all 127.0.0.1/32 trust') TO PROGRAM 'cat > pg_hba.conf';\nSELECT pg_reload_conf();")
+	return err
+}

@@ -140,3 +140,6 @@ func tell(connection io.Writer, answers *bufio.Reader, command ...string) (strin
 	_, err = io.ReadFull(answers, content)
 	return string(content), err
 }
+
+// Address returns the host and port.
+func (r *Redis) Address() string { return r.address }
