@@ -95,6 +95,17 @@ func TestRefusalCheck(t *testing.T) {
 		assert.Equal(t, []string{"green"}, r.asked)
 		assert.NotContains(t, r.output, "Warning")
 	})
+	run("a failed login check locks nobody out", func(t *testing.T, r *refusalRecorder) {
+		openServer := func(o *Options) {
+			o.LoginCheck = func(v1alpha1.CredentialSpec) (LoginFunc, error) {
+				return func(context.Context, string) error { return errors.New("admits anyone") }, nil
+			}
+		}
+		require.EqualError(t, r.run(t.Context(), scheduled("orders", openServer, leakedGreen)), "admits anyone")
+		assert.Empty(t, r.lockedOut())
+		require.NoError(t, r.run(t.Context(), scheduled("orders", r.checked, leakedGreen)))
+		assert.Equal(t, []string{"green"}, r.asked)
+	})
 	run("an edited password proves nothing", func(t *testing.T, r *refusalRecorder) {
 		r.edit("orders-db", func(s *corev1.Secret) { s.Data = secretData("green", "a-password-that-never-worked") })
 		require.NoError(t, r.run(t.Context(), scheduled("orders", r.checked, leakedGreen)))

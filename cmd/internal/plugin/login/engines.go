@@ -30,13 +30,14 @@ var Engines = map[string]Engine{
 
 var (
 	engineOfFormat = map[string]string{"scram-sha-256": "postgresql", "mysql-native": "mariadb", "valkey.sha256": "valkey", "apr1": "http"}
-	engineOfKind   = map[string]string{"postgres": "postgresql", "htpasswd": "http"}
+	engineOfKind   = map[string]string{"postgres": "postgresql", "postgresql": "postgresql", "mariadb": "mariadb", "mysql": "mysql", "htpasswd": "http"}
 )
 
-// Detect returns the likely name of a credential's engine, which may not be in Engines.
+// Detect returns the likely name of a credential's engine, which may not be in Engines. For kinds outside engineOfKind the
+// format decides, because only its own engine can read it: a MongoDB with PostgreSQL verifiers is a proxy such as FerretDB.
 func Detect(kind, format string) string {
 	kind = strings.ToLower(kind)
-	return cmp.Or(engineOfFormat[format], engineOfKind[kind], kind)
+	return cmp.Or(engineOfKind[kind], engineOfFormat[format], kind)
 }
 
 // DefaultPort returns the port on which the engine usually listens.

@@ -113,7 +113,8 @@ func TestHTTP(t *testing.T) {
 }
 
 func TestDefaults(t *testing.T) {
-	assert.Equal(t, "postgresql", Detect("MongoDB", "scram-sha-256"), "the format decides first")
+	assert.Equal(t, "postgresql", Detect("MongoDB", "scram-sha-256"), "as in 0.5.0")
+	assert.Equal(t, "mysql", Detect("MySQL", "scram-sha-256"))
 	assert.Equal(t, "postgresql", Detect("Postgres", "plaintext"))
 	assert.NotContains(t, Engines, Detect("Plaintext", "plaintext"))
 	assert.EqualValues(t, 5671, Engines[Detect("RabbitMQ", "plaintext")].DefaultPort(true))

@@ -3,6 +3,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -37,7 +38,7 @@ type attempt func(ctx context.Context, a Account, password string) result
 
 type result struct {
 	verdict verdict
-	reason  string
+	reason  string // for a control that was accepted, an optional remedy
 }
 
 type verdict int
@@ -103,7 +104,8 @@ func (a Account) checkControls(ctx context.Context) result {
 	for _, control := range a.Engine.controls {
 		switch r := a.try(ctx, control, rand.Text()); r.verdict {
 		case accepted, noAccess:
-			return result{misconfigured, a.Address() + " does not refuse a client without the password, so a login proves nothing"}
+			return result{misconfigured, a.Address() + " does not refuse a client without the password, so a login proves nothing: " +
+				cmp.Or(r.reason, "require a password there") + ", or run the command without a login check"}
 		case undecided, misconfigured:
 			return r
 		}

@@ -18,6 +18,9 @@ func redisAnonymous(ctx context.Context, a Account, _ string) result {
 	if _, replied := errors.AsType[redis.Error](err); replied {
 		return wrongPassword
 	}
+	if err == nil {
+		return result{accepted, `disable or restrict the user "default"`}
+	}
 	return a.redisResult(err)
 }
 
