@@ -44,6 +44,11 @@ func TestFourClasses(t *testing.T) {
 			assert.NotContains(t, string(replaced), "-", stored)
 		}
 	})
+	t.Run("a hex digest stays hex", func(t *testing.T) {
+		replaced, err := replacing("", "#"+strings.Repeat("0a", 32))()
+		require.NoError(t, err)
+		assert.Regexp(t, `^#[0-9a-f]{64}$`, string(replaced))
+	})
 	t.Run("the random source fails", func(t *testing.T) {
 		for _, available := range []int{0, format.PasswordLength} {
 			_, err := format.NewFourClassPassword(strings.NewReader(strings.Repeat("a", available)))

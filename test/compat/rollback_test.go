@@ -55,6 +55,10 @@ func TestRollbackDefinitions(t *testing.T) {
 			files, err := filepath.Glob("../../deploy/definitions/*.yaml")
 			require.NoError(t, err)
 			require.NotEmpty(t, files)
+			change := func(verb, credential string) {
+				_, err := i.Output(t.Context(), sandbox.Jane, "kubectl-credentials", verb, credential, "--yes")
+				require.NoError(t, err)
+			}
 			var credentials []string
 			for _, file := range files {
 				manifest := readFile(t, file)
@@ -64,7 +68,7 @@ func TestRollbackDefinitions(t *testing.T) {
 				}](t, manifest).Spec.Application.Kind
 				names, err := i.ApplyAccountSet(t.Context(), sandbox.TenantAcme, kind, strings.ToLower(kind), "app")
 				require.NoError(t, err)
-				i.kubectl(sandbox.Jane, "credentials mint "+names[0])
+				change("mint", names[0])
 				credentials = append(credentials, names[0])
 			}
 			require.NoError(t, current.Stop())
@@ -73,9 +77,9 @@ func TestRollbackDefinitions(t *testing.T) {
 			require.NoError(t, i.LayAPI(t.Context()))
 			for _, name := range credentials {
 				if name != "valkeyhashed.app" || atLeast(release, "0.6.0") {
-					i.kubectl(sandbox.Jane, "credentials mint --yes "+name)
+					change("mint", name)
 				}
-				i.kubectl(sandbox.Jane, "credentials revoke --yes "+name)
+				change("revoke", name)
 			}
 		})
 	}
