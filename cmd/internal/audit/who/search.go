@@ -209,7 +209,7 @@ func (s *Search) Answer(ctx context.Context, q change.Query) error {
 	if len(namespaces) == 0 && !s.KMS {
 		return errors.Join(s.explainEmpty(ctx, q), s.enforceStrict(searched))
 	}
-	text := table(s.lines, s.Width)
+	text := table(s.lines, s.Credential == "" && !s.KMS, s.Width)
 	for _, namespace := range namespaces {
 		if withState {
 			text += s.currentState(ctx, namespace) + "\n"

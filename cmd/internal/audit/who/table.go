@@ -58,11 +58,12 @@ func (l *line) markHistoryOnly(r *Row) {
 const widestTable = 200
 
 // table is for people: a line for each change or, where that would be too wide, several.
-func table(lines []line, width int) string {
+// It shows the credentials if they differ, or if the search was for any credential.
+func table(lines []line, anyCredential bool, width int) string {
 	if len(lines) == 0 {
 		return ""
 	}
-	several := slices.ContainsFunc(lines, func(l line) bool { return l.credential != lines[0].credential })
+	several := anyCredential || slices.ContainsFunc(lines, func(l line) bool { return l.credential != lines[0].credential })
 	var rows [][]string
 	for _, l := range append([]line{{"WHEN", "CREDENTIAL", "WHAT", "WHO", "FROM", "WITH", "TOKEN"}}, lines...) {
 		row := []string{l.when, l.credential, l.what, l.who, l.from, l.with, cmp.Or(l.token, "-")}
