@@ -90,7 +90,9 @@ func (s *Search) reportNews(c coverage.Coverage) {
 func (s *Search) printNew(newestFirst []*Row, printed map[string]time.Time) error {
 	for _, c := range slices.Backward(newestFirst) {
 		id := fmt.Sprint(c.ID, c.Effect) // a corrected effect is printed again
-		if _, done := printed[id]; done || s.unsettled(c) {
+		_, wasUndone := printed[fmt.Sprint(c.ID, attribution.EffectUndone)]
+		staysUndone := wasUndone && c.Entry == nil // it reads Done while its history cannot be read
+		if _, done := printed[id]; done || staysUndone || s.unsettled(c) {
 			continue
 		}
 		printed[id] = c.Event.RequestReceivedTimestamp
