@@ -14,7 +14,7 @@ type passwordKey struct{ credential, id string }
 
 func keyOf(p planner.Password) passwordKey { return passwordKey{p.Credential, p.ID} }
 
-// rememberPasswords keeps the Secret's passwords for confirmRevoke, because a switch removes the old one before it revokes.
+// rememberPasswords keeps the Secret's passwords for confirmRevoke, because a switch overwrites the old one before it revokes.
 func (s *switcher) rememberPasswords(seen *observation) {
 	t := &seen.Target
 	if !t.Modified {
@@ -23,6 +23,9 @@ func (s *switcher) rememberPasswords(seen *observation) {
 	holdsPrevious := t.Rollback != nil && t.Rollback.MintID == t.Active.ID && t.Rollback.Username == t.Previous.Username
 	if holdsPrevious {
 		s.known[keyOf(t.Previous)] = string(seen.rollback.Data[corev1.BasicAuthPasswordKey])
+	}
+	if saved := seen.rollback; saved.Revoking != nil && saved.RevokingID == t.Previous.ID {
+		s.known[keyOf(t.Previous)] = string(saved.Revoking)
 	}
 }
 

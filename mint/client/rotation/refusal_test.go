@@ -68,14 +68,33 @@ func TestRefusalCheck(t *testing.T) {
 			interrupt(r, writes)
 			require.NoError(t, r.run(t.Context(), scheduled("orders", r.checked, func(o *Options) { o.IfOlder = 0 })))
 			assert.Contains(t, r.output, "Revoked orders.green")
-			assert.Equal(t, writes < 5, strings.Contains(r.output, refusalConfirmed), r.output)
-			assert.Equal(t, writes >= 5, strings.Contains(r.output, refusalUnchecked), r.output)
+			assert.Contains(t, r.output, refusalConfirmed)
+			assert.NotContains(t, r.secrets["orders-db"].Data, rollbackKey)
 		})
 	}
-	run("the old password still works", func(t *testing.T, r *refusalRecorder) {
-		r.during = func() error { return errors.New("still accepted") }
-		assert.EqualError(t, r.run(t.Context(), scheduled("orders", r.checked)), "still accepted")
-		assert.NotContains(t, r.output, "Revoked")
+	for name, request := range map[string]func(*Options){"switch": func(*Options) {}, "abort": abort, "leak": leakedGreen} {
+		run("each retry fails while the old password works: "+name, func(t *testing.T, r *refusalRecorder) {
+			interrupt(r, 4)
+			r.during = func() error { return errors.New("still accepted") }
+			for range 3 {
+				require.EqualError(t, r.run(t.Context(), scheduled("orders", r.checked, request)), "still accepted")
+				assert.NotContains(t, r.output, "Revoked")
+			}
+			r.during = func() error { return nil }
+			require.NoError(t, r.run(t.Context(), scheduled("orders", r.checked, request)))
+			assert.Contains(t, r.output, refusalConfirmed)
+			assert.NotContains(t, r.secrets["orders-db"].Data, rollbackKey)
+		})
+	}
+	run("the password kept for the check cannot be restored", func(t *testing.T, r *refusalRecorder) {
+		interrupt(r, 5)
+		assert.ErrorIs(t, r.run(t.Context(), scheduled("orders", r.checked, abort)), ErrInvalid)
+	})
+	run("a run without a check finishes with a warning", func(t *testing.T, r *refusalRecorder) {
+		interrupt(r, 6)
+		require.NoError(t, r.run(t.Context(), scheduled("orders", func(o *Options) { o.IfOlder = 0 })))
+		assert.Contains(t, r.output, refusalUnchecked)
+		assert.NotContains(t, r.secrets["orders-db"].Data, rollbackKey)
 	})
 	run("a conflict causes no second failed login", func(t *testing.T, r *refusalRecorder) {
 		r.during = func() error {

@@ -26,7 +26,7 @@ const (
 	stateVersion    = 1
 	// Flux removes fields whose manager's name starts with "kubectl".
 	fieldManager = "mintlog-switch"
-	// rollbackKey is the key of the target Secret that holds a rollback while a switch can be aborted.
+	// rollbackKey is the key of the target Secret that holds a rollback while a switch is unfinished.
 	rollbackKey = ".mintlog-rollback"
 )
 
@@ -35,6 +35,10 @@ type rollback struct {
 	MintID string            `json:"mintID"`
 	Data   map[string][]byte `json:"data"`
 	Digest string            `json:"digest,omitempty"`
+	// Revoking replaces the other fields once an abort is impossible. It is the password of the record's Previous, kept so that
+	// a resumed run can confirm the revoke. Without a MintID, no release restores it.
+	Revoking   []byte `json:"revoking,omitempty"`
+	RevokingID string `json:"revokingID,omitempty"`
 }
 
 // digest is salted with the ID of the mint. It must be stored only for minted passwords, which are too random to guess.
@@ -85,6 +89,9 @@ func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Targe
 		t.Rollback = &planner.Rollback{} // an unreadable one belongs to no mint
 		if json.Unmarshal(text, saved) == nil {
 			t.Rollback = &planner.Rollback{MintID: saved.MintID, Username: string(saved.Data[corev1.BasicAuthUsernameKey]), Digest: saved.Digest}
+		}
+		if saved.Revoking != nil && t.Unfinished() {
+			t.Rollback = nil
 		}
 	}
 	if t.Written() {
@@ -154,6 +161,12 @@ func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, recor
 		value, given := data[key]
 		return given && value == nil || key == rollbackKey && !keepRollback
 	})
+	if awaitsRevoke := record.Revoke && !keepRollback; awaitsRevoke && s.canCheckRefusal(record.Previous) {
+		saved := rollback{RevokingID: record.Previous.ID, Revoking: []byte(s.known[keyOf(record.Previous)])}
+		if secret.Data[rollbackKey], err = json.Marshal(saved); err != nil {
+			return nil, err
+		}
+	}
 	if secret.ResourceVersion == "" {
 		return s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
 	}
