@@ -33,6 +33,8 @@ var (
 	tlsModes    = []string{tlsVerify, tlsRequire, tlsDisable}
 	engineNames = slices.Sorted(maps.Keys(login.Engines))
 	hostname    = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+	// Without a pause, a check fails three logins in two seconds, which can lock an account before its operator has acted.
+	defaultBackoff = map[string]time.Duration{"mariadb": 4 * time.Second, "mysql": 4 * time.Second}
 )
 
 // loginFlags say where and how to log in.
@@ -53,7 +55,7 @@ func (f *loginFlags) Add(cmd *cobra.Command) {
 		flags.StringVar(&f.database, "database", "", "Database for the login check. On PostgreSQL, the login needs CONNECT on it. Behind a pooler, it must be one that the pooler serves. On MongoDB it is the authentication database, and on RabbitMQ the virtual host.")
 	}
 	flags.StringVar(&f.path, "http-path", "/", "Path that requires the password, for a login check over HTTP.")
-	flags.DurationVar(&f.backoff, "login-backoff", 0, "Minimum pause after a refused login, for engines that lock an account after failed logins.")
+	flags.DurationVar(&f.backoff, "login-backoff", 0, "Minimum pause after a refused login, for engines that lock an account after failed logins. Defaults to 4s for MySQL and MariaDB.")
 	flags.StringVar(&f.tlsMode, "tls", tlsVerify, "TLS mode for the login check: verify-full, require (any certificate) or disable.")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "PEM file with the database's CA. Defaults to the system roots.")
 	flags.StringVar(&f.tlsName, "tls-name", "", "Expected name in the database's certificate. Defaults to the host of --address.")
@@ -117,7 +119,8 @@ func splitAddress(address string) (host string, port uint16, err error) {
 
 // Account prepares to log in to a credential's account.
 func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*login.Account, error) {
-	engine, known := login.Engines[cmp.Or(f.engine, login.Detect(spec.Application.Kind, spec.Format))]
+	name := cmp.Or(f.engine, login.Detect(spec.Application.Kind, spec.Format))
+	engine, known := login.Engines[name]
 	if !known {
 		return nil, fmt.Errorf("cannot detect the engine of kind %q: set --engine", spec.Application.Kind)
 	}
@@ -128,7 +131,7 @@ func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*login.Account, erro
 	config, err := f.tlsConfig(host)
 	return &login.Account{
 		Engine: engine, Host: host, Port: cmp.Or(port, engine.DefaultPort(config != nil)), TLS: config,
-		Username: spec.Username, Database: f.database, Path: f.path, Backoff: f.backoff,
+		Username: spec.Username, Database: f.database, Path: f.path, Backoff: cmp.Or(f.backoff, defaultBackoff[name]),
 	}, err
 }
 
