@@ -102,6 +102,9 @@ func TestFluentBitPlugin(t *testing.T) {
 		assert.NotRegexp(t, `(?im)^ +(Parsers|Plugins)_File +[^/ ]`, shipped, "a reload is refused with a relative path")
 		assert.NotRegexp(t, `(?im)^ +Workers +[^0 ]`, shipped, "a reload crashes with a worker")
 		assert.NotRegexp(t, `(?im)^ +Exclude_Path`, shipped, "files that rotate while Fluent Bit is down would be lost")
+		for _, variable := range regexp.MustCompile(`\$\{(\w+)\}`).FindAllStringSubmatch(shipped, -1) {
+			assert.Contains(t, read(t, "deploy/fluentbit/README.md"), "`"+variable[1]+"`", "an unset variable can stop Fluent Bit")
+		}
 	})
 	if fluentBit == "" {
 		return
