@@ -80,3 +80,12 @@ func TestMetricsRevealWrongFormatAndVersionSkew(t *testing.T) {
 	expect(t, findings, Warn, "cannot read the metrics")
 	assert.NotContains(t, fmt.Sprint(findings), "hunter2")
 }
+
+func TestFluentBitPluginVersion(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, "mintlog_ingest_fluentbit_chunks_total 9")
+	}))
+	defer server.Close()
+	d := Doctor{Options: Options{Metrics: []string{server.URL}, Version: "v1.0.0"}, now: doctor.now}
+	expect(t, d.checkVersions(t.Context(), nil), OK, "does not report its version")
+}

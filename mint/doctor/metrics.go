@@ -154,6 +154,8 @@ func (d *Doctor) checkVersions(ctx context.Context, _ *cluster) []Finding {
 		switch {
 		case s.err != nil:
 			findings = append(findings, s.unreadable())
+		case s.families["mintlog_ingest_fluentbit_chunks_total"] != nil:
+			findings = append(findings, skipped(s.target+" is the Fluent Bit plugin, which does not report its version"))
 		case version != d.Version:
 			findings = append(findings, warn("run the same version of all components and this command", "%s runs %s, and this command is %s", s.target, version, d.Version))
 		default:
