@@ -29,10 +29,7 @@ func newInstallation(t *testing.T) *installation {
 	t.Helper()
 	n := node.Start(t)
 	n.ImportMintlog(t)
-	n.Import(t, node.Image{
-		Name:       n.Run(t, `awk '$1 == "image:" {print $2}' `+examples+"victoria-logs.yaml"),
-		Entrypoint: []string{"/victoria-logs"}, Files: map[string]string{"/victoria-logs": "bin/victoria-logs"},
-	})
+	n.ImportVictoriaLogs(t)
 	n.Volume(t, "state")
 	n.Run(t, "ln -s $PWD/deploy $PWD/test ~; cp "+examples+"values.yaml ~")
 	return &installation{Node: n, credential: "orders.app"}

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/test/suites/cluster/node"
 )
 
 const (
-	firstAPIServer = "https://10.244.0.1:6443"
+	firstAPIServer = "https://" + node.FirstAPIServer
 	publicKeys     = "kubectl get configmap mintlog-seals --namespace mintlog -o jsonpath='{.data.public-keys}' | grep ."
 )
 

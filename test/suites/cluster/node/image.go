@@ -83,6 +83,15 @@ func (n *Node) ImportMintlog(t testing.TB) string {
 	return name
 }
 
+// ImportVictoriaLogs imports bin/victoria-logs under the image name in the quickstart's manifest.
+func (n *Node) ImportVictoriaLogs(t testing.TB) {
+	t.Helper()
+	n.Import(t, Image{
+		Name:       n.Run(t, `awk '$1 == "image:" {print $2}' deploy/examples/quickstart/victoria-logs.yaml`),
+		Entrypoint: []string{"/victoria-logs"}, Files: map[string]string{"/victoria-logs": "bin/victoria-logs"},
+	})
+}
+
 func runOnHost(t testing.TB, directory, program string, arguments ...string) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), program, arguments...)

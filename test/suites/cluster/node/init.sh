@@ -3,7 +3,7 @@
 # and the kernel then removes every process, mount, link and firewall rule of the node.
 set -eu
 [ $$ = 1 ] || { echo "init.sh must be started by isolate.sh" >&2; exit 1; }
-export NODE_IP=10.244.0.1
+export NODE_IP=10.244.0.1 SECOND_IP=10.244.0.254
 
 hostname mintlog-control-plane
 mkdir -p "$STATE"/{lib,etc,etc.work,sysctl,home}
@@ -11,10 +11,12 @@ mount -t tmpfs run /run
 mount --bind "$STATE/lib" /var/lib
 mount --bind "$STATE/log" /var/log
 mount -t overlay etc -o "lowerdir=/etc,upperdir=$STATE/etc,workdir=$STATE/etc.work" /etc
-rm -rf /etc/{hosts,resolv.conf,machine-id,kubernetes,cni}
-: >/etc/resolv.conf
-printf '127.0.0.1 localhost\n%s %s\n' $NODE_IP "$(hostname)" >/etc/hosts
-openssl rand -hex 16 >/etc/machine-id
+if [ ! -e "$STATE/etc/machine-id" ]; then # the first boot
+  rm -rf /etc/{hosts,resolv.conf,machine-id,kubernetes,cni}
+  : >/etc/resolv.conf
+  printf '127.0.0.1 localhost\n%s %s\n' $NODE_IP "$(hostname)" >/etc/hosts
+  openssl rand -hex 16 >/etc/machine-id
+fi
 
 mount -t sysfs sys /sys
 mount -o remount,bind,ro /sys
@@ -41,6 +43,7 @@ mount --make-rshared /
 ip link set lo up
 ip link add cni0 address 02:00:00:00:00:01 type bridge
 ip addr add $NODE_IP/24 dev cni0
+ip addr add $SECOND_IP/24 dev cni0
 ip link set cni0 up
 ip route add 10.96.0.0/16 dev cni0
 sysctl -q net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1

@@ -13,10 +13,18 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+// The addresses of the kube-apiservers, which init.sh assigns.
+const (
+	FirstAPIServer  = "10.244.0.1:6443"
+	SecondAPIServer = secondIP + ":6443"
+	secondIP        = "10.244.0.254"
 )
 
 // A Node is a running cluster.
@@ -27,6 +35,7 @@ type Node struct {
 
 	state string
 	pid   string // of the node's PID 1
+	stop  func() error
 }
 
 // Start boots a node that stops when the test ends. If the test fails, the node's logs are kept.
@@ -46,15 +55,30 @@ func Start(t testing.TB) *Node {
 		"PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH"), "HOME=" + n.Home, "LANG=C.UTF-8", "STATE=" + n.state,
 		"KUBECONFIG=/etc/kubernetes/admin.conf", "CONTAINERD_NAMESPACE=k8s.io", "CONTAINERD_ADDRESS=" + filepath.Join(n.state, "containerd.sock"),
 	}
-	n.boot(t)
+	require.NoError(t, os.Mkdir(filepath.Join(n.state, "log"), 0o755))
+	t.Cleanup(func() {
+		n.PowerOff(t)
+		n.keepLogs(t)
+	})
+	n.Boot(t)
 	t.Cleanup(func() { n.describeFailure(t) })
 	n.Import(t, Image{Name: "localhost/pause:1", Entrypoint: []string{"/sleep", "infinity"}, Files: map[string]string{"/sleep": "/bin/sleep"}})
 	return n
 }
 
-func (n *Node) boot(t testing.TB) {
+// PowerOff kills every process of the node at once. Its files remain, including writes that were not synced.
+func (n *Node) PowerOff(t testing.TB) {
 	t.Helper()
-	require.NoError(t, os.Mkdir(filepath.Join(n.state, "log"), 0o755))
+	if n.stop != nil {
+		assert.NoError(t, n.stop(), "the node did not stop cleanly")
+	}
+	n.stop, n.pid = nil, ""
+}
+
+// Boot starts a node that is powered off. Pods return by themselves, and a second kube-apiserver does not.
+func (n *Node) Boot(t testing.TB) {
+	t.Helper()
+	require.NoError(t, os.RemoveAll(filepath.Join(n.state, "status")))
 	log, err := os.Create(filepath.Join(n.state, "log", "init.log"))
 	require.NoError(t, err)
 	defer log.Close()
@@ -68,13 +92,10 @@ func (n *Node) boot(t testing.TB) {
 	require.NoError(t, c.Start())
 	exited := make(chan error, 1)
 	go func() { exited <- c.Wait() }()
-	t.Cleanup(func() {
+	n.stop = func() error {
 		_ = pipe.Close() // already closed if the node has exited
-		if err := <-exited; err != nil {
-			t.Errorf("the node did not stop cleanly: %v", err)
-		}
-		n.keepLogs(t)
-	})
+		return <-exited
+	}
 
 	wait.True(t, func() bool { return len(exited) > 0 || n.read("status") != "" }, "the node is not ready")
 	require.Equal(t, "0", n.read("status"), "the node did not start:\n%s", n.read("log/init.log"))
@@ -125,13 +146,13 @@ func (n *Node) RestartAPIServer(t testing.TB, flags ...string) {
 	n.Eventually(t, "kubectl get --raw /readyz")
 }
 
-// StartSecondAPIServer starts another kube-apiserver on the same etcd, with its own audit log, and returns its URL. The
-// kubernetes Service does not lead to it, because both have the node's address.
+// StartSecondAPIServer starts another kube-apiserver on the same etcd, with its own address and audit log, and returns
+// its URL. The kubernetes Service leads to both.
 func (n *Node) StartSecondAPIServer(t testing.TB, auditLog string) string {
 	t.Helper()
-	const url = "https://10.244.0.1:6444"
+	const url = "https://" + SecondAPIServer
 	n.Run(t, `mapfile -d '' command </proc/$(</run/kube-apiserver.pid)/cmdline
-		"${command[@]}" --secure-port=6444 --endpoint-reconciler-type=none --audit-log-path=`+auditLog+` >/var/log/kube-apiserver-2.log 2>&1 &`)
+		"${command[@]}" --{advertise,bind}-address=`+secondIP+` --audit-log-path=`+auditLog+` >>/var/log/kube-apiserver-2.log 2>&1 &`)
 	n.Eventually(t, "kubectl get --raw /readyz --server "+url)
 	return url
 }

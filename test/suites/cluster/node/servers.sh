@@ -12,12 +12,12 @@ start() {
 }
 
 configure() {
-  mkdir -p /etc/cni/net.d $conf/mintlog /var/log/audit/kube /run/hosts
+  mkdir -p /etc/cni/net.d $conf/mintlog /var/log/audit/kube
   cp deploy/audit/policy.yaml $conf/mintlog
   : >$conf/apiserver.flags
   cat >/etc/cni/net.d/10.conflist <<END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "cni0", "isDefaultGateway": true,
- "hairpinMode": true, "ipam": {"type": "host-local", "subnet": "10.244.0.0/24"}}]}
+ "hairpinMode": true, "ipam": {"type": "host-local", "subnet": "10.244.0.0/24", "rangeEnd": "10.244.0.253"}}]}
 END
   cat >$conf/containerd.toml <<END
 version = 2
@@ -42,6 +42,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $(kubeadm version -o short | grep -oE '^v[0-9.]+')
 encryptionAlgorithm: ECDSA-P256
+apiServer: {certSANs: [$SECOND_IP]}
 networking: {serviceSubnet: 10.96.0.0/16}
 END
   cat >$conf/kubelet.yaml <<END
@@ -66,7 +67,7 @@ END
 supervise_apiserver() {
   while :; do
     mapfile -t extra <$conf/apiserver.flags
-    start kube-apiserver --advertise-address="$NODE_IP" --etcd-servers=http://127.0.0.1:2379 --allow-privileged \
+    start kube-apiserver --advertise-address="$NODE_IP" --bind-address="$NODE_IP" --etcd-servers=http://127.0.0.1:2379 --allow-privileged \
       --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --service-cluster-ip-range=10.96.0.0/16 \
       --client-ca-file=$pki/ca.crt --tls-cert-file=$pki/apiserver.crt --tls-private-key-file=$pki/apiserver.key \
       --kubelet-client-certificate=$pki/apiserver-kubelet-client.crt --kubelet-client-key=$pki/apiserver-kubelet-client.key \
@@ -95,14 +96,16 @@ publish_services() {
   done
 }
 
-configure
+[ -e $KUBECONFIG ] || configure
+mkdir /run/hosts
 start containerd --config $conf/containerd.toml
 start etcd --data-dir /var/lib/etcd --unsafe-no-fsync
 start dnsmasq -k -C /dev/null -u root --pid-file= --no-resolv --no-hosts --local=/#/ --hostsdir=/run/hosts \
   --listen-address="$NODE_IP" --bind-interfaces
 supervise_apiserver &
 until kubectl get --raw /readyz >/dev/null 2>&1; do sleep 1; done
-kubectl create clusterrolebinding kubeadm:cluster-admins --clusterrole cluster-admin --group kubeadm:cluster-admins
+kubectl create clusterrolebinding kubeadm:cluster-admins --clusterrole cluster-admin --group kubeadm:cluster-admins --dry-run=client -o yaml |
+  kubectl apply -f -
 start kube-controller-manager --kubeconfig=$conf/controller-manager.conf --leader-elect=false --secure-port=0 \
   --use-service-account-credentials --root-ca-file=$pki/ca.crt --service-account-private-key-file=$pki/sa.key
 start kube-scheduler --kubeconfig=$conf/scheduler.conf --leader-elect=false --secure-port=0
@@ -112,5 +115,5 @@ start kube-proxy --kubeconfig $KUBECONFIG --proxy-mode iptables --cluster-cidr 1
   --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 publish_services &
 for condition in create condition=Ready; do kubectl wait "node/$(hostname)" --for $condition --timeout 3m; done
-kubectl label node "$(hostname)" node-role.kubernetes.io/control-plane=
+kubectl label --overwrite node "$(hostname)" node-role.kubernetes.io/control-plane=
 kubectl wait serviceaccount/default --for create --timeout 3m
