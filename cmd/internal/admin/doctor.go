@@ -146,7 +146,7 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session, notes io.W
 	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
 	o.FrontProxyNames = strings.FieldsFunc(mintlog.Told["--front-proxy-names"], func(r rune) bool { return r == ',' })
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
-	if err := f.stream.Discover(ctx, mintlog); err != nil {
+	if err := f.stream.Discover(ctx, mintlog); err != nil && !errors.Is(err, connect.ErrNoReadyPod) { // the checks report an outage
 		return o, err
 	}
 	if err := f.archive.Discover(ctx, mintlog); err != nil {

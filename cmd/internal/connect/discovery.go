@@ -75,7 +75,7 @@ func (f *NATSFlags) AllowAuto(flags *pflag.FlagSet, user string) {
 // IsAuto reports whether --nats asks for the installation's built-in stream.
 func (f *NATSFlags) IsAuto() bool { return f.autoSecret != "" && f.URL == "auto" }
 
-// Discover resolves --nats auto to the built-in stream, through kube-apiserver.
+// Discover resolves --nats auto to the built-in stream, through kube-apiserver. After ErrNoReadyPod, it can still be opened.
 func (f *NATSFlags) Discover(ctx context.Context, i *Installation) error {
 	if !f.IsAuto() {
 		return nil
@@ -95,11 +95,11 @@ func (f *NATSFlags) Discover(ctx context.Context, i *Installation) error {
 	if tunnel.key, err = nkeys.ParseDecoratedNKey(secret.Data["nkey"]); err != nil || !tunnel.roots.AppendCertsFromPEM(secret.Data["ca.crt"]) {
 		return fmt.Errorf("--nats auto: the Secret %s must have a valid nkey and ca.crt; helm upgrade generates them", secret.Name)
 	}
+	f.URL, f.connector = "tls://"+address, tunnel
 	trial, err := tunnel.Dial("tcp", address) // the NATS client would retry a refusal without reporting it
 	if err != nil {
 		return fmt.Errorf("--nats auto: %w", err)
 	}
-	f.URL, f.connector = "tls://"+address, tunnel
 	return trial.Close()
 }
 

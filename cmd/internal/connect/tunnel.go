@@ -2,6 +2,7 @@ package connect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -18,6 +19,9 @@ import (
 	"k8s.io/client-go/transport/spdy"
 	"k8s.io/streaming/pkg/httpstream"
 )
+
+// ErrNoReadyPod means that a Service was found, but is down.
+var ErrNoReadyPod = errors.New("no ready pod")
 
 // dialService connects to a host:port that names a Service for mintlog's pods. It needs the permissions of kubectl
 // port-forward, but opens no local port. Each connection selects its pod, so a long command survives a restart.
@@ -50,7 +54,7 @@ func (i *Installation) dialService(ctx context.Context, _, address string) (net.
 			return i.dialPod(&pod, target)
 		}
 	}
-	return nil, fmt.Errorf("the Service %s/%s has no ready pod for port %s", name.namespace, name.service, port)
+	return nil, fmt.Errorf("the Service %s/%s has %w for port %s", name.namespace, name.service, ErrNoReadyPod, port)
 }
 
 // A serviceName is a Service, or one pod of a headless Service.
