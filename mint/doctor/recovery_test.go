@@ -29,6 +29,15 @@ func TestEventsThatAwaitRedelivery(t *testing.T) {
 	}
 }
 
+func TestRequestsBehindOneThatSettles(t *testing.T) {
+	for _, consumer := range []stream.Consumer{stream.ProjectorIntents, stream.ProjectorUnanswered} {
+		for held, want := range []Verdict{Fail, OK} {
+			state := []stream.ConsumerState{{Name: consumer, Pending: 5, Unsettled: held}}
+			assert.Equal(t, want, judgeStream(streamFacts{before: state, after: state})[0].Verdict, "%s holds %d", consumer, held)
+		}
+	}
+}
+
 func TestDeletedSecretOfARunningPod(t *testing.T) {
 	empty := httptest.NewServer(http.NotFoundHandler())
 	defer empty.Close()

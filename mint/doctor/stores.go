@@ -88,11 +88,11 @@ func (f streamFacts) stands(c stream.ConsumerState) bool {
 	return !c.Name.IsLate() || c.Delivered == f.before[i].Delivered
 }
 
-// waiting is what a consumer has before it. The projector keeps a request without an answer until it can be committed no
-// more: what was handed to it does not wait.
+// waiting counts the events that a consumer should be handling. The projector holds a request without a response for longer
+// than doctor waits, and fetches no others meanwhile.
 func waiting(c stream.ConsumerState) uint64 {
-	if c.Name.IsLate() {
-		return c.Pending
+	if c.Name.IsLate() && c.Unsettled > 0 {
+		return 0
 	}
 	return c.Pending + uint64(max(c.Unsettled, 0))
 }
