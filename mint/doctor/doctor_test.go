@@ -100,6 +100,9 @@ func TestAPodThatIsNotReadyAndVersionsSideBySideAreNamed(t *testing.T) {
 	f(OK, "2 pods are ready", pod("a", "1", corev1.ConditionTrue), pod("b", "1", corev1.ConditionTrue))
 	f(Fail, "describe pod b", pod("a", "1", corev1.ConditionTrue), pod("b", "1", corev1.ConditionFalse))
 	f(Warn, "several versions run: 1, 2", pod("a", "1", corev1.ConditionTrue), pod("b", "2", corev1.ConditionTrue))
+	completed, terminating := pod("job", "1", corev1.ConditionFalse), pod("old", "1", corev1.ConditionTrue)
+	completed.Status.Phase, terminating.DeletionTimestamp = corev1.PodSucceeded, new(metav1.Now())
+	f(OK, "1 pod is ready", completed, terminating, pod("new", "2", corev1.ConditionTrue))
 }
 
 // authority is the certificate of one that lasts until an end, PEM.

@@ -21,9 +21,12 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 	}
 	var findings []Finding
 	versions := map[string]bool{}
-	for _, p := range c.pods {
+	active := slices.DeleteFunc(slices.Clone(c.pods), func(p corev1.Pod) bool {
+		return p.Status.Phase == corev1.PodSucceeded || p.DeletionTimestamp != nil
+	})
+	for _, p := range active {
 		versions[p.Labels["app.kubernetes.io/version"]] = true
-		if p.Status.Phase == corev1.PodSucceeded || p.DeletionTimestamp != nil || slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		if slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
 			return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 		}) {
 			continue
@@ -34,7 +37,7 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 		findings = append(findings, warn("apply the chart again, or check what blocks the rollout", "pods of several versions run: %s", some(slices.Collect(maps.Keys(versions)))))
 	}
 	if len(findings) == 0 {
-		findings = append(findings, good("%s ready", counted(len(c.pods), "pod is", "pods are")))
+		findings = append(findings, good("%s ready", counted(len(active), "pod is", "pods are")))
 	}
 	return findings
 }
