@@ -46,7 +46,10 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 	p.recall(state)
 	state.Interval, state.Deadline = coverage.ProbeInterval(p.Deadline), p.Deadline
 	second := now.UTC().Truncate(time.Second)
-	state.CopiedFrom = cmp.Or(state.CopiedFrom, second)
+	if state.CopiedFrom.IsZero() { // from now on, readers take a count of 0 for a missing permission
+		state.CopiedFrom = second
+		p.recordServers(ctx, state)
+	}
 	if state.Series == 0 { // the series is stored before it is used, so that replicas agree on it
 		state.Series, state.Sent, state.Unanswered, state.SentAt = now.Unix(), 0, 0, second
 		if isNew {
@@ -154,11 +157,16 @@ func (p *Prober) servers(ctx context.Context) (addresses []string, err error) {
 func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	p.recall(state)
 	now := time.Now()
+	return p.sendRound(ctx, state, p.recordServers(ctx, state), now)
+}
+
+// recordServers returns the addresses to probe, and stores their number.
+func (p *Prober) recordServers(ctx context.Context, state *coverage.Probing) []string {
 	addresses, err := p.servers(ctx)
 	if state.Addresses = max(len(addresses), 1); apierrors.IsForbidden(err) {
 		state.Addresses = 0
 	}
-	return p.sendRound(ctx, state, addresses, now)
+	return addresses
 }
 
 // recall adds the probes that this process has sent and could not record.

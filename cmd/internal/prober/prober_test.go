@@ -130,4 +130,11 @@ func TestUnprobedServers(t *testing.T) {
 		require.NoError(t, p.Finish(t.Context(), &state))
 		require.Empty(t, state.Unreached())
 	})
+	t.Run("are counted before the first round after an upgrade", func(t *testing.T) {
+		p.Addresses, p.Deadline = []string{failing, healthy}, time.Hour
+		upgraded := coverage.Probing{Series: 2, Sent: 7, SentAt: time.Now()}
+		require.NoError(t, p.Advance(t.Context(), &upgraded, false))
+		require.Equal(t, 2, upgraded.Addresses)
+		require.EqualValues(t, 7, upgraded.Sent)
+	})
 }
