@@ -113,7 +113,8 @@ groups:
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogloggap
       - alert: MintlogAttributionLag
         expr: histogram_quantile(0.99, sum by (cluster, le) (rate(mintlog_projector_lag_seconds_bucket[10m]))) > 60
-        for: 5m
+        # Longer than the window, so that catching up after an outage does not fire it.
+        for: 15m
         labels: {severity: warning, service: mintlog}
         annotations:
           summary: Attribution takes {{ $value | humanizeDuration }} at the 99th percentile

@@ -35,3 +35,12 @@ tests:
       - {series: 'mintlog_projector_lag_seconds_bucket{le="+Inf"}', values: '0x40'}
     alert_rule_test:
       - {eval_time: 20m, alertname: MintlogAttributionLag, exp_alerts: []}
+  - name: the projector catches up after an outage
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_projector_lag_seconds_bucket{le="60"}', values: '0x40'}
+      - {series: 'mintlog_projector_lag_seconds_bucket{le="300"}', values: '0x9 3x30'}
+      - {series: 'mintlog_projector_lag_seconds_bucket{le="+Inf"}', values: '0x9 3x30'}
+    alert_rule_test:
+      - {eval_time: 16m, alertname: MintlogAttributionLag, exp_alerts: []}
+      - {eval_time: 26m, alertname: MintlogAttributionLag, exp_alerts: []}
