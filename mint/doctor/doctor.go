@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
@@ -240,6 +241,8 @@ func words(err error) string {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out"
+	case errors.Is(err, nats.ErrReconnectBufExceeded):
+		return "not connected to NATS"
 	case errors.As(err, &status):
 		return fmt.Sprintf("kube-apiserver returned %d %s", status.Status().Code, status.Status().Reason)
 	}
