@@ -160,7 +160,7 @@ func adoptionGuide(t *testing.T, n *node.Node) (disable, wayBack string) {
 // runCopy runs a Job from a CronJob, with another value for --if-older, and returns the log of its first pod, which must succeed.
 func runCopy(t *testing.T, n *node.Node, cronJob, name, ifOlder string) string {
 	t.Helper()
-	n.Run(t, fmt.Sprintf("kubectl -n shop create job --from cronjob/%s %s --dry-run=client -o yaml | sed s/--if-older=30d/--if-older=%s/ | kubectl create -f -", cronJob, name, ifOlder))
+	n.Run(t, fmt.Sprintf("kubectl -n shop create job --from cronjob/%s %s --dry-run=client -o yaml | sed 's/--if-older=.*/--if-older=%s/' | kubectl create -f -", cronJob, name, ifOlder))
 	phase := n.Eventually(t, "kubectl -n shop get pods -l job-name="+name+" -o jsonpath='{.items[*].status.phase}' | grep -E 'Succeeded|Failed'")
 	log := n.Run(t, "kubectl -n shop logs --tail=-1 -l job-name="+name)
 	require.Equal(t, "Succeeded", phase, log)

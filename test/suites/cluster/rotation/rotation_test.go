@@ -1,6 +1,6 @@
 //go:build cluster
 
-// Package rotation tests docs/guides/rotate-on-a-schedule.md with real pods, PostgreSQL and the CloudNativePG operator.
+// Package rotation tests rotation, alone and among the other guides, with real pods, PostgreSQL and the CloudNativePG operator.
 package rotation
 
 import (
@@ -154,7 +154,11 @@ func install(t *testing.T, n *node.Node) {
 		helm install mintlog deploy/chart/mintlog -n mintlog --create-namespace --wait --set definitions.postgres=true`)
 	n.Eventually(t, "kubectl apply -n shop --dry-run=server -f deploy/examples/rotation/database.yaml") // the operator's webhook
 	t.Log("mintlog and CloudNativePG are ready")
+	importWriter(t, n)
+}
 
+func importWriter(t *testing.T, n *node.Node) {
+	t.Helper()
 	writer := filepath.Join(t.TempDir(), "writer")
 	runGo(t, n, "build", "-tags", "cluster", "-o", writer, "./test/suites/cluster/rotation/writer")
 	n.Import(t, node.Image{Name: "localhost/writer:1", Entrypoint: []string{"/writer"}, Files: map[string]string{"/writer": writer}})
