@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ const (
 	upgradeGuide   guide = "upgrade"
 	temporaryGuide guide = "temporary-access"
 	offboardGuide  guide = "offboard-a-user"
+	leakGuide      guide = "respond-to-a-leak"
 	backupGuide    guide = "back-up-and-restore"
 	recoveryGuide  guide = "recover-from-a-loss"
 	verifyGuide    guide = "verify-the-archive"
@@ -270,12 +272,34 @@ func (s *site) offboard(t *testing.T) {
 func (s *site) respondToLeak(t *testing.T) {
 	s.grant(t, responder, "shop", "end-sessions")
 	s.expectSwitch(t, responder.name, "green", "blue", func() {
-		s.Run(t, sqlAs("green", "SELECT pg_sleep(600)")+" >~/session 2>&1 &")
-		s.Eventually(t, superuser+`"SELECT usename FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep green`)
-		s.as(t, responder, adoptGuide.block(t, "sh", "--leaked orders.green"))
-		s.Eventually(t, "grep 'terminating connection' ~/session")
+		s.endsSession(t, "green", func() { s.as(t, responder, adoptGuide.block(t, "sh", "--leaked orders.green")) })
 	})
 	s.expect(responder.name, "Revoke", "green") // the second round
+
+	forReports := func(substring string) string {
+		return replace(t, leakGuide.command(t, substring), "invoices.app", "orders.reports", "payments", "shop")
+	}
+	terminate := replace(t, leakGuide.block(t, "sql", "pg_terminate_backend"), "'app'", "'reports'")
+	s.endsSession(t, "reports", func() {
+		for _, terminated := range []string{"t", ""} { // until no session is found
+			s.as(t, developer, forReports("revoke invoices.app"))
+			s.expect(developer.name, "Revoke", "reports")
+			s.as(t, developer, forReports("payments --for applied"))
+			s.requireLockedOut(t, "reports")
+			assert.Equal(t, terminated, s.as(t, responder, superuser+strconv.Quote(terminate)))
+		}
+	})
+	s.as(t, developer, forReports("--to-file ~/invoices-app-new"))
+	s.keepPassword(t, developer, "reports", "~/invoices-app-new")
+}
+
+// endsSession requires that a procedure disconnects someone who has logged in with the leaked password.
+func (s *site) endsSession(t *testing.T, login string, procedure func()) {
+	t.Helper()
+	s.Run(t, "exec >~/session 2>&1\n"+sqlAs(login, "SELECT pg_sleep(600)")+" &")
+	s.Eventually(t, superuser+`"SELECT usename FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep `+login)
+	procedure()
+	s.Eventually(t, "grep 'terminating connection' ~/session")
 }
 
 func (s *site) backUp(t *testing.T) {
