@@ -72,20 +72,20 @@ func (h *house) verifyReport(ctx context.Context) (*verify.Report, error) {
 // verify runs mintlog verify, and returns where its report differs from what the forgeries explain.
 func (h *house) verify(ctx context.Context) (rows, histories []string, err error) {
 	var report *verify.Report
-	var before, after int // forged rows
-	count := func(into *int) error {
+	var before, after []map[string]string // forged rows
+	list := func(into *[]map[string]string) error {
 		return attempt(func(t require.TestingT) {
-			*into = len(victorialogs.Rows(t, h.VictoriaLogsURL(), `log_source:=audit_log eventID:=""`))
+			*into = victorialogs.Rows(t, h.VictoriaLogsURL(), `log_source:=audit_log eventID:=""`)
 		})
 	}
 	if err := retry(ctx, func(ctx context.Context) (err error) {
-		if err := count(&before); err != nil {
+		if err := list(&before); err != nil {
 			return err
 		}
 		if report, err = h.verifyReport(ctx); err != nil {
 			return err
 		}
-		return count(&after)
+		return list(&after)
 	}); err != nil {
 		return nil, nil, err
 	}
@@ -99,8 +99,14 @@ func (h *house) verify(ctx context.Context) (rows, histories []string, err error
 	}
 	// A forgery contradicts nothing while its original is being delivered, or after the original is lost.
 	pending := slices.ContainsFunc(report.Log.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonPending })
-	if detected > max(before, after) || detected < min(before, after) && !h.wasReplaced && !pending {
-		rows = append(rows, fmt.Sprintf("%d contradicting rows, but %d were forged", detected, after))
+	most := max(len(before), len(after))
+	due := slices.DeleteFunc(before, func(row map[string]string) bool { // after its end, verify does not report a delivery as pending
+		at, _ := time.Parse(time.RFC3339Nano, row["_time"])
+		return !report.Until.IsZero() && at.After(report.Until)
+	})
+	isMissed := detected < min(len(due), len(after)) && !h.wasReplaced && !pending
+	if detected > most || isMissed {
+		rows = append(rows, fmt.Sprintf("%d contradicting rows, but %d were forged; until %s, doubts: %+v", detected, len(after), report.Until, report.Log.Doubts))
 	}
 	for _, d := range report.Log.Doubts {
 		if d.Fatal && (d.Reason != archive.ReasonNothingSigned || !h.wasReplaced) {
