@@ -135,6 +135,7 @@ func TestUnprobedServers(t *testing.T) {
 		upgraded := coverage.Probing{Series: 2, Sent: 7, SentAt: time.Now()}
 		require.NoError(t, p.Advance(t.Context(), &upgraded, false))
 		require.Equal(t, 2, upgraded.Addresses)
+		require.False(t, upgraded.CopiedFrom.IsZero(), "without it, gaps and doctor report no hole")
 		require.EqualValues(t, 7, upgraded.Sent)
 	})
 }
