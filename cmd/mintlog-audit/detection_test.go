@@ -72,7 +72,7 @@ func TestRefusedTables(t *testing.T) {
 		"too many without names":    {"[" + row + "]", "no column names"},
 		"too many in TSV":           {"message\tuserAgent" + strings.Repeat("\ta", 1<<14) + "\n\t" + decoyLine + "\n", "at most 16384 cells"},
 		"a short first row":         {"time\tnote\tmessage\n1\t" + decoyLine + "\n", "one cell for each column"},
-		"a client's text, unquoted": {"message,userAgent\n," + decoyLine + "\n", "the rest of the table"},
+		"a client's text, unquoted": {"message,userAgent\n," + decoyLine + "\n", "the rest of the input"},
 		"Parquet":                   {"PAR1\x15\x00\n" + decoyLine + "\n", "Parquet; convert it with duckdb"},
 		"xlsx":                      {workbook.String(), "xlsx workbook; save its sheet as CSV"},
 		"an ambiguous date":         {portalCSV("UTC", "5/4/2026", "ben"), `"StageReceivedTime [UTC]" has a date whose day and month can be confused; export`},

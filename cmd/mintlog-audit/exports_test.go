@@ -109,7 +109,7 @@ func TestRefusedRecords(t *testing.T) {
 		"a line without names":             {"1\tResponseComplete\tget\t" + decoyLine, "inside other text"},
 		"a short row":                      {`{"columns":["userAgent","message"],"rows":[[` + quote(decoyLine) + "]]}", "one cell for each column"},
 		"a short row of CSV":               {"auditID,userAgent,message\n1," + csvCell(decoyLine), "one cell for each column"},
-		"a cut cell":                       {"time,message\n1," + csvCell(get) + "\n2," + csvCell(get)[:300], "the rest of the table"},
+		"a cut cell":                       {"time,message\n1," + csvCell(get) + "\n2," + csvCell(get)[:300], "the rest of the input"},
 		"quotes in raw TSV":                {"auditID\tuserAgent\n1\t\"\n2\tx\n3\t\"\n", "look like rows"},
 		"no verb":                          {strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},
 		"no verb in a later line":          {patch + "\n" + strings.Replace(get, `"verb":"get",`, "", 1), "has no verb"},

@@ -38,9 +38,13 @@ func (s *Set) Index(b []byte) int {
 	if !cpu.X86.HasAVX2 {
 		return s.indexPortable(b)
 	}
+	padded := b[:min(cap(b), len(b)+lanes+window)] // with spare capacity, the end of b is searched as fast as the rest
 	for at := 0; at < len(b); at++ {
-		if len(b)-at >= lanes+window {
-			at += nextCandidate(&s.vector, b[at:])
+		if len(padded)-at >= lanes+window {
+			at += nextCandidate(&s.vector, padded[at:])
+		}
+		if at >= len(b) {
+			break
 		}
 		if matchAt(b, at, s.words) || b[at] == '\\' && matchAt(b, at, escapes) {
 			return at

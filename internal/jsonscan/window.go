@@ -62,8 +62,8 @@ func (w *Window) Peek() byte {
 	return 0
 }
 
-// Take consumes c if it is next.
-func (w *Window) Take(c byte) bool {
+// take consumes c if it is next.
+func (w *Window) take(c byte) bool {
 	if w.Peek() != c {
 		return false
 	}
@@ -86,11 +86,55 @@ func (w *Window) Value(limit int) (text []byte, depth int, err error) {
 	}
 }
 
-// AtEnd reports whether the whole source has been consumed.
-func (w *Window) AtEnd() bool { return w.at == len(w.Buffer) && w.Err == io.EOF }
+// Elements consumes an array, and holds only its closing bracket afterwards. read must consume one element.
+func (w *Window) Elements(read func() error) error {
+	w.take('[')
+	for first := true; w.Begin() != ']'; first = false {
+		if !first && !w.take(',') {
+			return w.unexpected()
+		}
+		if err := read(); err != nil {
+			return err
+		}
+	}
+	w.take(']')
+	return nil
+}
 
-// Unexpected returns the error for a result of Peek that does not fit.
-func (w *Window) Unexpected() error {
+// Members consumes an object. read must consume one value. The name has no quotes, and is valid until more is read.
+func (w *Window) Members(read func(name []byte) error) error {
+	w.take('{')
+	for first := true; !w.take('}'); first = false {
+		if isSeparated := first || w.take(','); !isSeparated || w.Peek() != '"' {
+			return w.unexpected()
+		}
+		start := len(w.Consumed()) // taking the colon can move the held text
+		quoted, _, err := w.Value(w.Limit)
+		if err != nil || !w.take(':') {
+			return cmp.Or(err, w.unexpected())
+		}
+		if err := read(w.Consumed()[start+1 : start+len(quoted)-1]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Documents consumes a sequence of objects and arrays, up to the end of the source. read must consume one of them.
+func (w *Window) Documents(read func() error) error {
+	for next := w.Begin(); next == '{' || next == '['; next = w.Begin() {
+		if err := read(); err != nil {
+			return err
+		}
+	}
+	if w.at == len(w.Buffer) && w.Err == io.EOF {
+		return nil
+	}
+	return w.unexpected()
+}
+
+// unexpected returns the error for a result of Peek that does not fit.
+func (w *Window) unexpected() error {
 	if w.at < len(w.Buffer) {
 		return ErrSyntax
 	}

@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
 // mostCells bounds the memory for one row. It is the width of a spreadsheet.
@@ -37,6 +37,9 @@ type dialect struct {
 	columns   []string
 	start     int  // offset of the first row
 	endsInCR  bool // lines have no line feed
+	// holdsLines is true once a row has had an original line, which a store may have cut before it shows what it is about.
+	holdsLines bool
+	buffer     bufio.Reader // spares each row an allocation
 }
 
 // detectTable finds the header among the first lines, after any title. It returns nil if head is not a table.
@@ -74,7 +77,7 @@ func (d *dialect) readHeader(text, line []byte) bool {
 	d.isQuoted = d.isQuoted && !d.isRawTSV(line)
 	row := text[:max(d.rowLength(text), len(line))]
 	var err error
-	if d.columns, err = d.split(row, bufio.NewReader(nil)); err == errTooManyCells { // reading it as a row reports that
+	if d.columns, err = d.split(row); err == errTooManyCells { // reading it as a row reports that
 		d.columns, row = d.splitUnquoted(strings.ReplaceAll(string(row[:mostCells]), `"`, "")), nil
 	}
 	d.start += len(row)
@@ -121,7 +124,7 @@ func (d *dialect) fits(rows []byte) bool {
 		if rows = rows[len(row):]; !mayHoldEvent(row) {
 			continue
 		}
-		cells, err := d.split(row, bufio.NewReader(nil))
+		cells, err := d.split(row)
 		if isCut := err != nil && len(rows) == 0; isNamed && (isWide || isCut) {
 			return !errors.Is(err, csv.ErrBareQuote)
 		}
@@ -157,16 +160,16 @@ func (d *dialect) rowLength(text []byte) (length int) {
 	}
 }
 
-// split returns the cells of a row. buffer spares each row an allocation.
-func (d *dialect) split(row []byte, buffer *bufio.Reader) ([]string, error) {
+// split returns the cells of a row.
+func (d *dialect) split(row []byte) ([]string, error) {
 	if len(row) >= mostCells && d.delimiters(row) >= mostCells {
 		return nil, errTooManyCells
 	}
 	if !d.isQuoted {
 		return d.splitUnquoted(strings.TrimRight(string(row), "\r\n")), nil
 	}
-	buffer.Reset(bytes.NewReader(row))
-	reader := csv.NewReader(buffer)
+	d.buffer.Reset(bytes.NewReader(row))
+	reader := csv.NewReader(&d.buffer)
 	reader.Comma, reader.TrimLeadingSpace = d.delimiter, d.delimiter != '\t'
 	cells, err := reader.Read()
 	if parse, ok := errors.AsType[*csv.ParseError](err); ok {
@@ -223,86 +226,44 @@ func (l lineFeeds) Read(b []byte) (int, error) {
 
 func withLineFeeds(text []byte) []byte { return bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'}) }
 
-// A tableReader reads the rows of a table into a section.
-type tableReader struct {
-	*section
-	*dialect
-	buffer *bufio.Reader
-	passed []byte // the last row, if it was not decoded: its time may end the log
-	// holdsLines is true if rows have an original line, which a store may have cut before it shows what it is about.
-	holdsLines bool
-}
-
-// readTable cannot continue after an error of quoting, where nothing tells a row from a line inside a cell.
 func (c *section) readTable(source io.Reader) error {
-	t := tableReader{section: c, dialect: c.result.table, buffer: bufio.NewReader(nil)}
-	c.records.hasUnquotedFields = t.hasEventField() && (t.delimiter == '\t' || t.delimiter == '|')
-	if t.endsInCR {
+	table := c.result.table
+	c.records.hasUnquotedFields = table.hasEventField() && (table.delimiter == '\t' || table.delimiter == '|')
+	if table.endsInCR {
 		source = lineFeeds{source}
 	}
-	if _, err := io.CopyN(lineCounter{c}, source, int64(t.start)); err != nil {
-		return err
-	}
-	in := newWindow(source)
-	for len(in.Unread()) > 0 || in.Fill() {
-		length := t.rowLength(in.Unread())
-		if length == 0 && in.Fill() {
-			continue
+	return c.readStream(source, func(in *jsonscan.Window) error {
+		rows := sieve{section: c, in: in, decode: c.row}
+		for len(in.Unread()) > 0 || in.Fill() {
+			if header := table.start - int(in.Offset()); header > 0 {
+				in.Release(min(header, len(in.Unread())))
+				continue
+			}
+			length := table.rowLength(in.Unread())
+			if length == 0 && in.Fill() {
+				continue
+			} else if length == 0 && in.Err == nil {
+				return envelope.ErrTooLarge
+			}
+			row := in.Unread()[:cmp.Or(length, len(in.Unread()))] // the last may have no line break
+			if err := rows.add(row); err != nil {
+				return err
+			}
+			in.Release(len(row))
 		}
-		err := envelope.ErrTooLarge
-		if length > 0 || in.Err != nil {
-			length, err = t.rows(in.Unread(), length)
-		}
-		if err != nil {
-			c.problem(ingest.Problem{Offset: c.Bytes, Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the table was not read", Relevant: true})
-			return unlessEOF(in.Err)
-		}
-		in.Release(length)
-	}
-	if len(t.passed) > 0 {
-		c.extractor.Events--
-		return errors.Join(unlessEOF(in.Err), t.row(t.passed))
-	}
-	return unlessEOF(in.Err)
-}
-
-// rows reads the whole rows of text, of which the first has the given length, and returns their length. It searches text
-// for the words once, and only counts the rows that have none.
-func (t *tableReader) rows(text []byte, length int) (end int, err error) {
-	if length == 0 { // the last row has no line break
-		t.extractor.Lines, t.Bytes, t.passed = t.extractor.Lines+1, t.Bytes+int64(len(text)), nil
-		return len(text), t.row(text)
-	}
-	var passed []byte
-	for hit := -1; length > 0; length = t.rowLength(text[end:]) {
-		start := end
-		end += length
-		row := text[start:end]
-		lines := bytes.Count(row, []byte{'\n'})
-		t.extractor.Lines += int64(lines)
-		skippable := t.words != nil && lines == 1 && !t.timed(t.Bytes, t.Bytes+int64(length)-1)
-		if skippable && hit < start {
-			hit = start + t.words.Index(text[start:])
-		}
-		if passed = nil; skippable && (hit >= end || t.narrowedOut(row)) && t.isIntact(row) {
-			t.extractor.Events, passed = t.extractor.Events+1, row
-		} else if err := t.row(row); err != nil {
-			return end, err
-		}
-		t.Bytes += int64(length)
-	}
-	t.passed = append(t.passed[:0], passed...)
-	return end, nil
+		return rows.flush()
+	})
 }
 
 var verbMember = []byte(`"verb"`)
 
-func (t *tableReader) isIntact(row []byte) bool {
+func (d *dialect) isIntact(row []byte) bool {
 	const shortestEvent = 64
-	if t.holdsLines {
-		return bytes.Contains(row, verbMember)
+	isOneLine := bytes.IndexByte(row, '\n') == len(row)-1
+	if d.holdsLines {
+		return isOneLine && bytes.Contains(row, verbMember)
 	}
-	return len(row) > shortestEvent && bytes.Count(row, []byte{byte(t.delimiter)}) >= len(t.columns)-1
+	return isOneLine && len(row) > shortestEvent && bytes.Count(row, []byte{byte(d.delimiter)}) >= len(d.columns)-1
 }
 
 // fromWindows1252 decodes only the bytes that are not UTF-8, so that such a byte in a request body does not alter a name.
@@ -317,24 +278,24 @@ func fromWindows1252(text []byte) (decoded []byte) {
 	return decoded
 }
 
-func (t *tableReader) row(row []byte) error {
+func (c *section) row(row []byte) error {
+	table, signs := c.result.table, &c.records.signs
 	if !utf8.Valid(row) {
-		row, t.records.isWindows1252 = fromWindows1252(row), true
+		row, signs.isWindows1252 = fromWindows1252(row), true
 	}
-	cells, err := t.split(row, t.buffer)
-	if err != nil || isBlankRow(cells) || slices.Equal(cells, t.columns) {
+	cells, err := table.split(row)
+	if err != nil || isBlankRow(cells) || slices.Equal(cells, table.columns) {
 		return err
 	}
-	signs := &t.records.signs
-	if len(cells) != len(t.columns) { // a client's delimiter can push an empty cell out of the row
-		t.records.refuse(errRowWidth)
+	if len(cells) != len(table.columns) { // a client's delimiter can push an empty cell out of the row
+		c.records.refuse(errRowWidth)
 		signs.hasBrokenRow = signs.hasBrokenRow || bytes.HasSuffix(row, []byte{'\n'}) // otherwise the file was cut
 		return nil
 	}
 	if quotesLineBreaks := bytes.Count(row, []byte{'\n'}) > 1; quotesLineBreaks {
 		defer func(before bool) { signs.hasBrokenRow = before }(signs.hasBrokenRow)
 	}
-	t.records.record(namedRow(t.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
-	t.holdsLines = t.holdsLines || t.hasOriginals && bytes.Contains(row, verbMember)
+	c.records.record(namedRow(table.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
+	table.holdsLines = table.holdsLines || c.hasOriginals && bytes.Contains(row, verbMember)
 	return nil
 }

@@ -109,9 +109,8 @@ func startsContainer(text []byte) bool { return len(text) > 0 && (text[0] == '{'
 // firstReading returns the reading of the first record that has one, or that is refused.
 func firstReading(head []byte) (first *reading) {
 	var reader *recordReader
-	found := func(r *reading) { first, reader.stopped = cmp.Or(first, r), true }
-	reader = newRecordReader(found, func(err error) { found(&reading{form: incomplete, err: err}) })
-	_ = reader.stream(bytes.NewReader(head)) // the scan reports errors
+	reader = newRecordReader(func(r *reading) { first, reader.stop = cmp.Or(first, r), io.EOF })
+	_ = reader.stream(newWindow(bytes.NewReader(head))) // the scan reports errors
 	return first
 }
 
@@ -182,7 +181,7 @@ func hasDecoratedEvent(head []byte) bool {
 		}
 		var found *reading
 		line = bytes.TrimSpace(line)
-		newRecordReader(func(r *reading) { found = r }, func(error) { found = &reading{form: incomplete} }).line(undecorated(line))
+		newRecordReader(func(r *reading) { found = r }).line(undecorated(line))
 		if found != nil && found.form != damaged {
 			return !bytes.Equal(found.text, line[envelope.PrefixLength(line):])
 		}

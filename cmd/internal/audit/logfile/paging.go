@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
@@ -25,11 +24,6 @@ var (
 	numberPath = regexp.MustCompile(`^(meta|metadata|paging|pagination)?(current)?page(number)?$`)
 	// partialValue matches a path and its value.
 	partialValue = regexp.MustCompile(`(timedout|ispartial|hasmore|truncated)=true$|totalrelation=gte$|shardsfailed=[1-9]|^status=(Running|Scheduled|Timeout|Cancelled|Failed)$|^errorcode=PartialError$`)
-
-	// pagePiece matches a brace, or a member whose value is a scalar or starts an object.
-	pagePiece    = regexp.MustCompile(`"([^"]+)"\s*:\s*("[^"]*"|[\w.]+|\{)|[{}]`)
-	recordsStart = regexp.MustCompile(`"(items|records|events|entries)"\s*:\s*\[`)
-	pageBreak    = regexp.MustCompile(`\}\s*,?\s*\{`)
 
 	// numberedFile captures the parts of a path around the last number in its name.
 	numberedFile = regexp.MustCompile(`^(.*?)(\d+)([^\d/\\]*)$`)
@@ -131,26 +125,6 @@ func (p *paging) textLine(line []byte) {
 	}
 }
 
-// between notes the text that is before, between or after the records of an envelope.Splitter.
-func (p *paging) between(text []byte) {
-	for i, part := range pageBreak.Split(string(text), -1) {
-		if isNextPage := i > 0; recordsStart.MatchString(part) {
-			p.hasToken, p.isPaged = p.hasToken && !isNextPage, true
-		}
-		var parents []string
-		for _, piece := range pagePiece.FindAllStringSubmatch(part, -1) {
-			switch name, value := fold(piece[1]), piece[2]; {
-			case piece[0] == "}":
-				parents = parents[:max(len(parents)-1, 0)]
-			case piece[0] == "{", value == "{":
-				parents = append(parents, name)
-			case len(parents) <= deepestPageMember+1:
-				p.note(strings.Join(parents, "")+name, unquote([]byte(value)))
-			}
-		}
-	}
-}
-
 // add adds a section of the input, or the next file.
 func (p *paging) add(section paging, isLast bool) {
 	p.rows, p.matched, p.reach = p.rows+section.rows, p.matched+section.matched, max(p.reach, section.reach)
@@ -248,33 +222,4 @@ func (p *paging) skipsNumber() bool {
 		}
 	}
 	return false
-}
-
-// outsideRecords receives the input of an envelope.Splitter, and notes the text that is in none of its records.
-type outsideRecords struct {
-	*paging
-	pending  bytes.Buffer
-	offset   int64 // of pending
-	isClosed bool
-}
-
-func (o *outsideRecords) Write(b []byte) (int, error) {
-	if o.isClosed {
-		return len(b), nil
-	}
-	return o.pending.Write(b)
-}
-
-func (o *outsideRecords) skip(r envelope.Record) {
-	if before := o.pending.Next(int(r.Offset - o.offset)); bytes.IndexByte(before, '"') >= 0 {
-		o.between(before)
-	}
-	o.pending.Next(len(r.Text))
-	o.rows, o.offset = o.rows+1, r.Offset+int64(len(r.Text))
-}
-
-func (o *outsideRecords) close() {
-	const longestEnd = 1 << 20 // a longer one is a damaged record
-	o.between(o.pending.Next(longestEnd))
-	o.isClosed = true
 }

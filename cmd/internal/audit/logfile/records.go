@@ -23,25 +23,24 @@ var (
 )
 
 type recordReader struct {
-	// found is called with each event, and with text that may be a damaged one. The text is valid until it returns.
+	// found is called with each event, with text that may be a damaged one, and with the error of each record that has no reading
+	// or more than one. The text is valid until it returns.
 	found func(*reading)
-	// refused is called for each record that has no reading, or more than one.
-	refused func(error)
 
 	paging
 	signs
-	results int64 // calls of found and refused
-	stopped bool  // by a callback
+	results int64 // calls of found
+	stop    error // a callback sets it to end the reading
 	names   nameCache
 }
 
-func newRecordReader(found func(*reading), refused func(error)) *recordReader {
-	return &recordReader{found: found, refused: refused, names: nameCache{}, paging: newPaging()}
+func newRecordReader(found func(*reading)) *recordReader {
+	return &recordReader{found: found, names: nameCache{}, paging: newPaging()}
 }
 
 func (r *recordReader) refuse(err error) {
 	r.results++
-	r.refused(err)
+	r.found(&reading{form: incomplete, err: err})
 }
 
 // refuseRecord refuses what may also be a record of another kind of log.
@@ -98,7 +97,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		rows, earlier := rowReader{recordReader: r, origin: list.child("[]"), columns: list.columns}, r.results
 		element := list.array[:1]
 		for element = range jsonscan.Elements(list.array) {
-			if rows.read(element); r.stopped {
+			if rows.read(element); r.stop != nil {
 				return
 			}
 		}

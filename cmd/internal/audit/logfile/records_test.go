@@ -28,17 +28,16 @@ func TestStreamCrossesItsWindow(t *testing.T) {
 	const events = envelope.MaxRecord>>20 + 3
 	text := `{"hits":{"total":99,"hits":[` + strings.Repeat(`{"_source":`+line+`},`, events) + `{}]},"nextToken":"a"}`
 	found := 0
-	var refusal error
 	reader := newRecordReader(func(r *reading) {
 		found++
+		require.NoError(t, r.err)
 		require.True(t, string(r.text) == line && r.path() == ".hits.hits[]._source", r.path())
-	}, func(err error) { refusal = err })
-	require.NoError(t, reader.stream(iotest.HalfReader(strings.NewReader(text))))
-	require.NoError(t, refusal)
+	})
+	require.NoError(t, reader.stream(newWindow(iotest.HalfReader(strings.NewReader(text)))))
 	require.Equal(t, events, found)
 	require.Equal(t, paging{rows: events + 1, totals: map[int64]int64{99: 1}, numbers: map[int64]bool{}, offsets: map[int64]bool{}, hasToken: true, isPaged: true}, reader.paging)
-	require.ErrorIs(t, reader.stream(io.MultiReader(strings.NewReader("{}"), iotest.ErrReader(os.ErrClosed))), os.ErrClosed)
-	require.ErrorIs(t, reader.stream(strings.NewReader(strings.Repeat(`{"a":`, 1000))), errTooDeep)
+	require.ErrorIs(t, reader.stream(newWindow(io.MultiReader(strings.NewReader("{}"), iotest.ErrReader(os.ErrClosed)))), os.ErrClosed)
+	require.ErrorIs(t, reader.stream(newWindow(strings.NewReader(strings.Repeat(`{"a":`, 1000)))), errTooDeep)
 }
 
 // carrierRows are the header and two rows of an event, of which the first has text from a client in two columns.

@@ -52,7 +52,7 @@ type clusterEvent struct {
 
 func newSection(s *scan, r *Result, first bool) *section {
 	c := &section{scan: s, filter: s.filter, result: r, first: first}
-	c.records = newRecordReader(c.found, c.refused)
+	c.records = newRecordReader(c.found)
 	needsAttention := func(e *event.Event) bool { return lostField(e) != "" || c.match(e) }
 	c.extractor = ingest.Extractor{
 		Format: r.Shape.Format, Selection: ingest.NewSelection(needsAttention, c.skip, c.isHarmless), Event: c.event, Problem: c.problem,
@@ -71,9 +71,9 @@ func (c *section) read(source io.Reader) error {
 	case !shape.Documents:
 		return c.readLines(source)
 	case shape.Format == Structure:
-		return c.readStructure(source)
+		return c.readStream(source, c.readStructure)
 	}
-	return c.readDocuments(source)
+	return c.readStream(source, c.readDocuments)
 }
 
 // readRange reads a section that Result.divide chose. Copying a file takes longer than searching it, so it is mapped,
@@ -115,7 +115,7 @@ func (c *section) thin(text []byte) io.Reader {
 	next := c.result.frame.next
 	closing := slices.Concat(next[:len(next)-1], []byte("},"))
 	kept := make([]byte, 0, len(text)/16)
-	copied, start, lines, hit := 0, -1, int64(0), -1
+	copied, start, lines := 0, -1, int64(0)
 	for at, end := 0, 0; c.words != nil; at = end + 1 {
 		if end = at + bytes.IndexByte(text[at:], '\n'); end < at {
 			break
@@ -123,16 +123,10 @@ func (c *section) thin(text []byte) io.Reader {
 		if lines++; end-at == len(next) && bytes.Equal(text[at:end], next) {
 			start, lines = at, 1
 		} else if start >= 0 && bytes.Equal(text[at:end], closing) {
-			if hit < start {
-				hit = start + c.words.Index(text[start:])
-			}
-			record := text[start:end]
-			if !c.clusters && c.timed(int64(start), int64(end)) {
+			if record := text[start:end]; c.timed(int64(start), int64(end)) {
 				c.enter(clusterOf(record))
-			}
-			if !c.timed(int64(start), int64(end)) && (hit >= end || c.narrowedOut(record)) && c.isIntactRecord(record) {
+			} else if c.skipRecord(record) {
 				kept, copied, c.Lines = append(kept, text[copied:start]...), end+1, c.Lines+lines
-				c.pass(record)
 			}
 			start = -1
 		}
@@ -190,49 +184,48 @@ func unlessEOF(err error) error {
 	return err
 }
 
-// block searches whole lines for the words once, and only counts the intact lines that have none. It takes the times of
-// samples, and of its last line.
+// block reads whole lines. It takes the times of samples, and of its last line.
 func (c *section) block(block []byte, offset int64) {
-	for start, end, hit := 0, 0, -1; start < len(block); start = end + 1 {
-		if end = start + bytes.IndexByte(block[start:], '\n'); end < start { // the file changed
-			end = len(block)
-		}
-		line := block[start:end]
-		if end > start && block[end-1] == '\r' {
-			line = block[start : end-1]
-		}
-		timed := end >= len(block)-1 || c.timed(offset+int64(start), offset+int64(end))
-		skippable := !timed && c.words != nil
-		if skippable && hit < start {
-			hit = start + c.words.Index(block[start:])
-		}
-		if skippable && (hit >= end || c.narrowedOut(line)) && c.isIntactLine(line) {
+	for len(block) > 0 {
+		line, rest, _ := bytes.Cut(block, []byte("\n"))
+		end := offset + int64(len(line))
+		timed := len(rest) == 0 || c.timed(offset, end)
+		if !timed && c.skipRecord(bytes.TrimSuffix(line, []byte("\r"))) {
 			c.extractor.Lines++
-			c.pass(line)
 		} else {
-			c.line(block[start:end], offset+int64(start), timed)
+			c.line(line, offset, timed)
 		}
+		block, offset = rest, end+1
 	}
 }
 
-func (c *section) isIntactLine(line []byte) bool {
-	switch c.result.Shape.Format {
-	case envelope.Plain:
-	case Text:
-		return !hasColor(line) && wrapsIntact(Text, line) // a color code can split a word
-	default:
-		return c.isIntactRecord(line) && isOneValue(line)
+// skipRecord counts a line, row or document that shows that its event is not selected, and reports whether it did.
+func (c *section) skipRecord(record []byte) bool {
+	if c.mayBeSelected(record) || !c.isIntactRecord(record) {
+		return false
 	}
-	return isIntact(line) || c.result.Shape.Prefixed && isIntact(line[envelope.PrefixLength(line):])
+	if c.result.Shape.Format == Text {
+		c.records.textLine(record)
+	}
+	if c.extractor.Events++; c.clusters {
+		c.enter(clusterOf(record))
+	}
+	return true
 }
+
+func (c *section) mayBeSelected(text []byte) bool { return c.mentions(text) && !c.narrowedOut(text) }
 
 // isIntactRecord is false for the formats that split long lines: their records must be joined first.
 func (c *section) isIntactRecord(record []byte) bool {
-	switch format := c.result.Shape.Format; format {
-	case envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure:
-		return wrapsIntact(format, record)
+	switch shape := c.result.Shape; shape.Format {
 	case envelope.Plain:
-		return isIntact(record)
+		return isIntact(record) || shape.Prefixed && isIntact(record[envelope.PrefixLength(record):])
+	case envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure:
+		return wrapsIntact(shape.Format, record) && (shape.Documents || isOneValue(record))
+	case Text:
+		return !hasColor(record) && wrapsIntact(Text, record) // a color code can split a word
+	case Table:
+		return c.result.table.isIntact(record)
 	}
 	return false
 }
@@ -242,16 +235,6 @@ func (c *section) narrowedOut(text []byte) bool {
 	hasQuotedVerbs := !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
 	return c.also != nil && c.scan.secretReads.Load() && !c.also.Contains(text) && (hasQuotedVerbs || !c.hasBareWord(text)) &&
 		(!c.alsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp")))
-}
-
-// pass counts a record that need not be decoded.
-func (c *section) pass(record []byte) {
-	if c.result.Shape.Format == Text {
-		c.records.textLine(record)
-	}
-	if c.extractor.Events++; c.clusters {
-		c.enter(clusterOf(record))
-	}
 }
 
 func (c *section) line(line []byte, offset int64, timed bool) {
@@ -287,6 +270,10 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 // found takes a reading of the record reader.
 func (c *section) found(r *reading) {
 	const mostPlaces = 3
+	if r.err != nil {
+		c.refused(r.err)
+		return
+	}
 	c.enter(r.cluster)
 	c.hasOriginals = c.hasOriginals || r.form == original
 	isAKSColumn := func(m member) bool { return strings.HasSuffix(m.name.folded, "stagereceivedtime") }
@@ -316,63 +303,73 @@ func (c *section) refused(err error) {
 	c.problem(ingest.Problem{Reason: ingest.Incomplete, Detail: err.Error(), Relevant: true})
 }
 
-// A lineCounter counts the bytes and lines of a section as they are written to it.
-type lineCounter struct{ *section }
-
-func (c lineCounter) Write(b []byte) (int, error) {
-	c.Bytes, c.extractor.Lines = c.Bytes+int64(len(b)), c.extractor.Lines+int64(bytes.Count(b, []byte{'\n'}))
-	return len(b), nil
-}
-
-func (c *section) readStructure(source io.Reader) error {
-	source = io.TeeReader(source, lineCounter{c})
-	err := c.records.stream(source)
-	if slices.Contains([]error{envelope.ErrSyntax, envelope.ErrTruncated, envelope.ErrTooLarge, errTooDeep}, err) {
-		c.problem(ingest.Problem{Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the input was not read", Relevant: true})
-		_, err = io.Copy(io.Discard, source)
+// readStream reads records that can span lines. It cannot continue after an error of syntax or quoting, where nothing tells a
+// record from a client's text.
+func (c *section) readStream(source io.Reader, read func(*jsonscan.Window) error) error {
+	in := newWindow(source)
+	if err := read(in); err != nil && err != in.Err {
+		p := ingest.Problem{Offset: in.Offset(), Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the input was not read", Relevant: true}
+		if errors.Is(err, envelope.ErrTooLarge) {
+			p.Reason = ingest.Oversized
+		}
+		c.extractor.Lines = in.Lines() + 1
+		for hasMore := true; hasMore; hasMore = in.Fill() {
+			in.Release(len(in.Unread()))
+		}
+		p.Lost = int(in.Offset() - p.Offset)
+		c.problem(p)
 	}
-	c.extractor.Lines = max(c.extractor.Lines, 1)
-	return err
+	c.Bytes, c.extractor.Lines = in.Offset(), max(c.extractor.Lines, in.Lines(), 1)
+	return unlessEOF(in.Err)
 }
 
-// readDocuments cannot continue after a syntax error, where nothing tells an event from a request body.
-func (c *section) readDocuments(source io.Reader) error {
-	outside := &outsideRecords{paging: &c.records.paging}
-	splitter := envelope.NewSplitter(io.TeeReader(source, outside))
-	var passed []byte // the last record, if it was not decoded: its time may end the log
-	var timed int64   // offset of the last record that was
-	err := splitter.Each(func(r envelope.Record) error {
-		outside.skip(r)
-		sampled := c.extractor.Events > 0 && (!c.first || r.Offset > headSize) && r.Offset < timed+ingest.DefaultChunk
-		if passed = passed[:0]; sampled && (!c.mentions(r.Text) || c.narrowedOut(r.Text)) && c.isIntactRecord(r.Text) {
-			passed = append(passed, r.Text...)
-			c.pass(r.Text)
-			return nil
-		}
-		timed, c.extractor.Lines = r.Offset, splitter.Lines()+1
-		if c.cluster = ""; !sampled || c.clusters {
-			c.enter(clusterOf(r.Text))
-		}
-		c.extractor.Record(r)
+func (c *section) readStructure(in *jsonscan.Window) error {
+	c.records.found = func(r *reading) {
+		c.extractor.Lines = in.Lines() + 1
+		c.found(r)
+	}
+	return c.records.stream(in)
+}
+
+func (c *section) readDocuments(in *jsonscan.Window) error {
+	records := sieve{section: c, in: in, decode: func(record []byte) error {
+		c.enter(clusterOf(record))
+		c.extractor.Record(envelope.Record{Text: record, Offset: in.Offset()})
 		return nil
-	})
-	outside.close()
-	if len(passed) > 0 {
-		c.extractor.Events--
-		c.extractor.Record(envelope.Record{Text: passed})
+	}}
+	splitter := jsonscan.Splitter{In: in, BeginPage: func() { c.records.hasToken = false }, EndPage: c.records.page, Record: func(int) error {
+		c.records.rows++
+		return records.add(in.Consumed())
+	}}
+	return cmp.Or(splitter.Split(), records.flush())
+}
+
+// A sieve decodes those records of a stream that cannot be skipped, and the last, whose time may end the log.
+type sieve struct {
+	*section
+	in      *jsonscan.Window
+	decode  func(record []byte) error
+	end     int64  // offset after the latest record
+	skipped []byte // the latest record, unless it was decoded
+}
+
+// add takes the record at the start of the window.
+func (s *sieve) add(record []byte) error {
+	start := s.end
+	s.end, s.extractor.Lines = s.in.Offset()+int64(len(record)), s.in.Lines()+1
+	if s.skipped = s.skipped[:0]; s.timed(start, s.end) || !s.skipRecord(record) {
+		return s.decode(record)
 	}
-	c.Bytes, c.extractor.Lines = splitter.Offset(), max(c.extractor.Lines, splitter.Lines())
-	p := ingest.Problem{Offset: c.Bytes, Reason: ingest.Malformed, Relevant: true}
-	if errors.Is(err, envelope.ErrTooLarge) {
-		p.Reason = ingest.Oversized
-	} else if !errors.Is(err, envelope.ErrSyntax) {
-		return err
+	s.skipped = append(s.skipped, record...)
+	return nil
+}
+
+func (s *sieve) flush() error {
+	if len(s.skipped) == 0 {
+		return nil
 	}
-	p.Detail = err.Error() + "; the rest of the input was not read"
-	rest, err := io.Copy(io.Discard, splitter.Rest())
-	p.Lost, c.Bytes, c.extractor.Lines = int(rest), c.Bytes+rest, splitter.Lines()+1
-	c.problem(p)
-	return err
+	s.extractor.Events--
+	return s.decode(s.skipped)
 }
 
 // enter sets the cluster of the events that follow.
@@ -398,7 +395,7 @@ func (c *section) note(t time.Time) {
 
 func (c *section) skip(text []byte) bool {
 	c.text = text
-	return (!c.mentions(text) || c.narrowedOut(text)) && (isIntact(text) || isOneValue(text))
+	return !c.mayBeSelected(text) && (isIntact(text) || isOneValue(text))
 }
 
 func (c *section) event(e event.Event) {

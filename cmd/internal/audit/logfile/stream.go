@@ -28,19 +28,15 @@ func nextValue(in *jsonscan.Window, limit int) ([]byte, error) {
 }
 
 // stream reads a sequence of documents of any size.
-func (r *recordReader) stream(source io.Reader) error {
-	in := newWindow(source)
-	for in.Peek(); !in.AtEnd() && !r.stopped; in.Peek() {
-		if !startsContainer(in.Unread()) {
-			return in.Unexpected()
-		}
+func (r *recordReader) stream(in *jsonscan.Window) error {
+	return in.Documents(func() error {
 		document, err := r.withoutLongLists(in, origin{}, nil, largestPage)
 		if err != nil {
 			return err
 		}
 		r.record(document, origin{})
-	}
-	return nil
+		return r.stop
+	})
 }
 
 // withoutLongLists returns the next value. If that exceeds the limit or is cut, it reads the lists inside and empties them.
@@ -53,22 +49,17 @@ func (r *recordReader) withoutLongLists(in *jsonscan.Window, at origin, columns 
 		return value, nil
 	case at.depth > maxDepth:
 		return nil, errTooDeep
-	case in.Take('['):
+	case in.Peek() == '[':
 		return []byte("[]"), r.longList(in, at, columns)
 	}
-	in.Take('{')
 	return r.longObject(in, at)
 }
 
 func (r *recordReader) longList(in *jsonscan.Window, at origin, columns []string) error {
 	rows := rowReader{recordReader: r, origin: at.child("[]"), columns: columns}
 	defer func(before int64) { r.rows = max(r.rows, before+rows.count) }(r.rows)
-	for first := true; !r.stopped && !in.Take(']'); first = false {
-		if !first && !in.Take(',') {
-			return in.Unexpected()
-		}
+	return in.Elements(func() (err error) {
 		var element []byte
-		var err error
 		if in.Peek() == '[' { // a row, whose cells mean nothing by themselves
 			element, err = nextValue(in, envelope.MaxRecord)
 		} else {
@@ -78,36 +69,24 @@ func (r *recordReader) longList(in *jsonscan.Window, at origin, columns []string
 			return err
 		}
 		rows.read(element)
-	}
-	return nil
+		return r.stop
+	})
 }
 
 func (r *recordReader) longObject(in *jsonscan.Window, at origin) ([]byte, error) {
 	object := []byte("{")
-	for first := true; !r.stopped && !in.Take('}'); first = false {
-		if !first && !in.Take(',') || in.Peek() != '"' {
-			return nil, in.Unexpected()
-		}
-		quoted, err := nextValue(in, largestPage)
-		if err != nil {
-			return nil, err
-		}
-		name := r.names.get(quoted[1 : len(quoted)-1])
-		if !in.Take(':') {
-			return nil, in.Unexpected()
-		}
+	err := in.Members(func(raw []byte) error {
+		name := r.names.get(raw)
 		value, err := nextValue(in, largestPage)
 		if err != nil {
 			value, err = r.longMember(in, closed(object), name, at)
 		}
-		if err != nil {
-			return nil, err
-		}
 		if object = append(append(append(appendQuoted(object, name.raw), ':'), value...), ','); len(object) > envelope.MaxRecord {
-			return nil, envelope.ErrTooLarge
+			return envelope.ErrTooLarge
 		}
-	}
-	return closed(object), nil
+		return err
+	})
+	return closed(object), err
 }
 
 func closed(object []byte) []byte {
