@@ -166,9 +166,8 @@ func (s *scan) readArchive(outer *Result, a archive, file *os.File, depth int) e
 		}
 		text, err := s.open(r, content, nil, depth)
 		if text != nil {
-			part := newSection(s, r, true)
-			err = part.read(text)
-			part.finish(true)
+			part := newSection(s, r, true, true)
+			part.finish(part.readWhole(text))
 		}
 		r.Err = cmp.Or(err, r.Err)
 		return s.ctx.Err()

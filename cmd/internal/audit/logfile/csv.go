@@ -255,7 +255,7 @@ func (c *section) readTable(source io.Reader) error {
 	})
 }
 
-var verbMember = []byte(`"verb"`)
+var verbMember = []byte(`verb"`) // a search that starts with a quote would stop at every other word
 
 func (d *dialect) isIntact(row []byte) bool {
 	const shortestEvent = 64

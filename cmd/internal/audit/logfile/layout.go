@@ -235,7 +235,7 @@ func (r *Result) separates(line, following []byte) bool {
 	return !r.Shape.Documents || bytes.HasSuffix(line, []byte("},\n")) && bytes.HasPrefix(following, r.frame.next)
 }
 
-// divide returns the offsets at which a file's sections start.
+// divide returns the offsets at which a file's sections start, and its size.
 func (r *Result) divide(file *os.File, size, step int64) []int64 {
 	starts, buffer := []int64{0}, make([]byte, 32<<10)
 	for near := step; near < size; near = max(near, starts[len(starts)-1]) + step {
@@ -248,5 +248,5 @@ func (r *Result) divide(file *os.File, size, step int64) []int64 {
 			}
 		}
 	}
-	return starts
+	return append(starts, size)
 }

@@ -248,34 +248,26 @@ func (s *scan) start(r *Result) (err error) {
 		_ = file.Close()
 		return err
 	}
-	starts := []int64{0}
-	info, err := file.Stat()
-	if err == nil && info.Mode().IsRegular() && s.Problem == nil && r.divisible() {
-		starts = r.divide(file, info.Size(), cmp.Or(s.sectionSize, defaultSectionSize))
+	var bounds []int64
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && s.Problem == nil && r.divisible() {
+		bounds = r.divide(file, info.Size(), cmp.Or(s.sectionSize, defaultSectionSize))
 	}
-	running := len(starts)
-	if running > 1 {
+	sections := max(len(bounds)-1, 1)
+	if sections > 1 {
 		s.read.Add(-metered.read)
 	}
-	for i, start := range starts {
+	running := sections
+	for i := range sections {
 		s.workers.Go(func() (err error) {
-			part := newSection(s, r, i == 0)
-			switch {
-			case len(r.Layers) > 0:
-				ahead := readAhead(text)
-				defer ahead.Close()
-				err = part.read(ahead)
-			case len(starts) == 1:
-				err = part.read(text)
-			case i == len(starts)-1:
-				err = part.readRange(file, start, info.Size(), true)
-			default:
-				err = part.readRange(file, start, starts[i+1], false)
+			part := newSection(s, r, i == 0, i == sections-1)
+			if sections == 1 {
+				err = part.readWhole(text)
+			} else {
+				err = part.readRange(file, bounds[i], bounds[i+1])
 			}
-			part.finish(i == len(starts)-1)
+			part.finish(err)
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			r.Err = cmp.Or(r.Err, err)
 			if running--; running == 0 {
 				_ = file.Close()
 			}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/klauspost/readahead"
+
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -27,7 +29,7 @@ type section struct {
 	*filter
 	scan        *scan
 	result      *Result // its shape is constant; the rest needs scan.mu
-	first       bool    // of its file
+	first, last bool    // of its file
 	extractor   ingest.Extractor
 	records     *recordReader
 	noLineBreak bool
@@ -50,8 +52,8 @@ type clusterEvent struct {
 	cluster string
 }
 
-func newSection(s *scan, r *Result, first bool) *section {
-	c := &section{scan: s, filter: s.filter, result: r, first: first}
+func newSection(s *scan, r *Result, first, last bool) *section {
+	c := &section{scan: s, filter: s.filter, result: r, first: first, last: last}
 	c.records = newRecordReader(c.found)
 	needsAttention := func(e *event.Event) bool { return lostField(e) != "" || c.match(e) }
 	c.extractor = ingest.Extractor{
@@ -76,23 +78,32 @@ func (c *section) read(source io.Reader) error {
 	return c.readStream(source, c.readDocuments)
 }
 
+// readWhole reads an input that is not divided. Another core copies and decompresses it meanwhile.
+func (c *section) readWhole(text io.Reader) error {
+	if _, isInMemory := text.(*bytes.Reader); isInMemory {
+		return c.read(text)
+	}
+	ahead := readahead.NewReader(text)
+	return cmp.Or(c.read(ahead), ahead.Close())
+}
+
 // readRange reads a section that Result.divide chose. Copying a file takes longer than searching it, so it is mapped,
 // except for its end, which may be incomplete.
-func (c *section) readRange(file *os.File, start, end int64, last bool) error {
+func (c *section) readRange(file *os.File, start, end int64) error {
 	framed := func(source io.Reader) error {
 		opener, closer := c.result.frame.opener, c.result.frame.closer
 		if c.first {
 			opener = ""
 		}
-		if last {
+		if c.last {
 			closer = ""
 		}
 		return c.read(io.MultiReader(strings.NewReader(opener), source, strings.NewReader(closer)))
 	}
-	if c.result.Shape.Documents && !last { // the next section's comma
+	if c.result.Shape.Documents && !c.last { // the next section's comma
 		c.Lines, end = 1, end-int64(len(",\n"))
 	}
-	if !last && end-start <= 2*defaultSectionSize && c.scan.ctx.Err() == nil {
+	if !c.last && end-start <= 2*defaultSectionSize && c.scan.ctx.Err() == nil {
 		mapped, err := withMapped(file, start, end, func(text []byte) error {
 			defer c.scan.advance(end - start)
 			if c.result.Shape.Documents {
@@ -114,7 +125,7 @@ func (c *section) readRange(file *os.File, start, end int64, last bool) error {
 func (c *section) thin(text []byte) io.Reader {
 	next := c.result.frame.next
 	closing := slices.Concat(next[:len(next)-1], []byte("},"))
-	kept := make([]byte, 0, len(text)/16)
+	var kept []io.Reader
 	copied, start, lines := 0, -1, int64(0)
 	for at, end := 0, 0; c.words != nil; at = end + 1 {
 		if end = at + bytes.IndexByte(text[at:], '\n'); end < at {
@@ -126,12 +137,15 @@ func (c *section) thin(text []byte) io.Reader {
 			if record := text[start:end]; c.timed(int64(start), int64(end)) {
 				c.enter(clusterOf(record))
 			} else if c.skipRecord(record) {
-				kept, copied, c.Lines = append(kept, text[copied:start]...), end+1, c.Lines+lines
+				if start > copied {
+					kept = append(kept, bytes.NewReader(text[copied:start]))
+				}
+				copied, c.Lines = end+1, c.Lines+lines
 			}
 			start = -1
 		}
 	}
-	return io.MultiReader(bytes.NewReader(kept), bytes.NewReader(text[copied:]))
+	return io.MultiReader(append(kept, bytes.NewReader(text[copied:]))...)
 }
 
 // timed reports whether a range of a section is a sample, whose time is needed. At the start of a file, every range is.
@@ -140,15 +154,16 @@ func (c *section) timed(start, end int64) bool {
 }
 
 // finish adds the section to its result.
-func (c *section) finish(isLast bool) {
+func (c *section) finish(err error) {
 	c.extractor.Finish()
 	c.deliver()
 	c.Lines, c.Events = c.Lines+c.extractor.Lines, c.extractor.Events
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
 	r := c.result
+	r.Err = cmp.Or(r.Err, err)
 	r.Add(c.Counts)
-	r.paging.add(c.records.paging, isLast)
+	r.paging.add(c.records.paging, c.last)
 	r.merge(c.records.signs)
 	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
 	if c.first {
