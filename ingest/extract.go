@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/internal/jsonscan"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -137,7 +138,7 @@ func (x *Extractor) decode(text []byte) {
 	x.Events++
 	e, selected, err := x.Selection.decodeCandidate(text)
 	if err != nil {
-		if isOneValue(text) || !x.Selection.isHarmless(text) { // a truncated event can end in a brace
+		if jsonscan.IsOneValue(text) || !x.Selection.isHarmless(text) { // a truncated event can end in a brace
 			x.undecoded(text, len(text), err)
 		}
 		return

@@ -14,7 +14,7 @@ const maxQuotedName = 253*len(`\u0000`) + len(`""`)
 // isHarmless reports whether an event that is truncated, or too large to decode, cannot be a change that ingest
 // publishes. Any client can inflate its own event and put a keyword into it, so only the top-level members count.
 func isHarmless(text []byte) bool {
-	if !isOneValue(text) && bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
+	if !jsonscan.IsOneValue(text) && bytes.LastIndex(text, []byte(envelope.EventStart)) > 0 {
 		return false // after a crash, another event follows on the same line
 	}
 	if code := jsonscan.Get(jsonscan.Get(text, "responseStatus"), "code"); len(code) == len("400") && code[0] == '4' {
@@ -38,12 +38,6 @@ func isHarmless(text []byte) bool {
 		APIGroup: jsonscan.Text(ref, "apiGroup"), Resource: jsonscan.Text(ref, "resource"), Subresource: jsonscan.Text(ref, "subresource"),
 		Namespace: jsonscan.Text(ref, "namespace"), Name: jsonscan.Text(ref, "name"),
 	}})
-}
-
-func isOneValue(text []byte) bool {
-	text = bytes.TrimSpace(text)
-	length, _ := jsonscan.Skip(text)
-	return length == len(text)
 }
 
 // An outline is what isHarmless needs of a line that is too long to keep: its two outer levels, with long strings cut.
@@ -77,4 +71,4 @@ func (o *outline) add(part []byte) {
 	}
 }
 
-func (o *outline) isHarmless() bool { return isOneValue(o.text) && isHarmless(o.text) }
+func (o *outline) isHarmless() bool { return jsonscan.IsOneValue(o.text) && isHarmless(o.text) }

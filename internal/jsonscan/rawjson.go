@@ -40,6 +40,13 @@ func Skip(b []byte) (length, depth int) {
 	return Truncated, 0
 }
 
+// IsOneValue reports whether text is one whole value, apart from whitespace around it.
+func IsOneValue(text []byte) bool {
+	text = bytes.TrimSpace(text)
+	length, _ := Skip(text)
+	return length == len(text)
+}
+
 func skipString(b []byte) int {
 	for end := 1; ; end++ {
 		i := bytes.IndexByte(b[end:], '"')

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/coverage"
 )
@@ -84,16 +85,16 @@ func Coverage(results []Result, from, until, now time.Time) coverage.Coverage {
 	}
 	first, last := all[0], all[len(all)-1]
 	if !from.IsZero() && first.first.Sub(from) > first.silence || !until.IsZero() && !until.After(first.first) {
-		missing(time.Time{}, first.first, "no file has events before "+stamp(first.first))
+		missing(time.Time{}, first.first, "no file has events before "+cli.UTC(first.first))
 	}
 	if until.After(now) || until.IsZero() && !from.IsZero() {
 		until = now
 	}
 	if from.After(last.last) || until.Sub(last.last) > last.silence {
-		missing(last.last, time.Time{}, "no file has events after "+stamp(last.last))
+		missing(last.last, time.Time{}, "no file has events after "+cli.UTC(last.last))
 	}
 	for i := 1; i < len(all); i++ {
-		missing(all[i-1].last, all[i].first, "no file has events between "+stamp(all[i-1].last)+" and "+stamp(all[i].first))
+		missing(all[i-1].last, all[i].first, "no file has events between "+cli.UTC(all[i-1].last)+" and "+cli.UTC(all[i].first))
 	}
 	for _, log := range serverLogs(files) {
 		excludeShorter(&c, log, all)
@@ -104,8 +105,6 @@ func Coverage(results []Result, from, until, now time.Time) coverage.Coverage {
 func (r *Result) isDamaged() bool {
 	return r.Err != nil || r.Relevant > 0 || !r.InDirectory && r.NotAnAuditLog() != nil
 }
-
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // serverLogs groups files, which are sorted by their start, into the logs of single kube-apiservers: the files of one server
 // follow each other, so files that overlap are of different servers. An export of a cloud or log store mixes all servers.
@@ -140,11 +139,11 @@ func excludeShorter(c *coverage.Coverage, log, all []period) {
 		var detail string
 		if i > 0 {
 			before = log[i-1]
-			detail = fmt.Sprintf("%q ends at %s, before the logs of other kube-apiservers", before.lastPath, stamp(before.last))
+			detail = fmt.Sprintf("%q ends at %s, before the logs of other kube-apiservers", before.lastPath, cli.UTC(before.last))
 		}
 		if i < len(log) {
 			after = log[i]
-			detail = fmt.Sprintf("%q starts at %s, after the logs of other kube-apiservers", after.firstPath, stamp(after.first))
+			detail = fmt.Sprintf("%q starts at %s, after the logs of other kube-apiservers", after.firstPath, cli.UTC(after.first))
 		}
 		silence := max(before.silence, after.silence)
 		if i == len(log) && before.mayBeIdle {

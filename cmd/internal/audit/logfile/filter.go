@@ -130,7 +130,7 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 		return p.Relevant
 	}
 	text := p.Text
-	if p.Reason == ingest.Torn && !isOneValue(text[:len(text)-p.Lost]) { // the event at its end was read
+	if p.Reason == ingest.Torn && !jsonscan.IsOneValue(text[:len(text)-p.Lost]) { // the event at its end was read
 		text = text[:p.Lost]
 	}
 	// The text may be in UTF-16, or quoted any number of times.
@@ -141,7 +141,7 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 	if len(bare) == 0 || starts == 0 && count(`"stageTimestamp"`) == 0 && ownMessage.Match(bare[:min(len(bare), 256)]) {
 		return false
 	}
-	if !p.Mismatch || starts > 0 || bare[0] == '{' && !isOneValue(text) || slices.ContainsFunc(eventMembers, func(m string) bool { return count(m) > 0 }) {
+	if !p.Mismatch || starts > 0 || bare[0] == '{' && !jsonscan.IsOneValue(text) || slices.ContainsFunc(eventMembers, func(m string) bool { return count(m) > 0 }) {
 		lostSender := f.hasName && count(`"sourceIPs"`) < max(starts, 1) // which follows the user and the impersonated user
 		return mentions || lostSender || count(`","verb":"`) < max(starts, 1)
 	}

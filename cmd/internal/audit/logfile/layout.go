@@ -74,8 +74,8 @@ func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
 	head = bytes.TrimSpace(head)
 	first, _, _ := bytes.Cut(head, []byte{'\n'})
 	documents := hasDocuments(head)
-	isJSON := documents || startsContainer(head) && isOneValue(first)
-	isTorn := envelope.StartsEvent(head) && !isOneValue(first) && !shape.Documents
+	isJSON := documents || startsContainer(head) && jsonscan.IsOneValue(first)
+	isTorn := envelope.StartsEvent(head) && !jsonscan.IsOneValue(first) && !shape.Documents
 	plainLines := shape.Format == envelope.Plain && !shape.Documents
 	switch {
 	case hasColoredEvent(head):
@@ -84,7 +84,7 @@ func refine(shape envelope.Shape, recognized bool, head []byte) envelope.Shape {
 		if found := firstReading(head); !recognized || found != nil && !readsAlike(shape, head, found) {
 			return envelope.Shape{Format: Structure, Documents: documents}
 		}
-		shape.Documents = shape.Documents || documents && isOneValue(first)
+		shape.Documents = shape.Documents || documents && jsonscan.IsOneValue(first)
 	case (plainLines || hasSuffix(first)) && hasDecoratedEvent(head):
 		return envelope.Shape{Format: Text}
 	case !recognized && isObject(head) && !isTorn:
@@ -134,7 +134,7 @@ func hasDocuments(head []byte) bool {
 		if !startsContainer(rest) || err != nil && !isCut {
 			return false
 		}
-		if spansLines = spansLines || !isOneValue(line) && (isFollowed || start == 0); isCut {
+		if spansLines = spansLines || !jsonscan.IsOneValue(line) && (isFollowed || start == 0); isCut {
 			return spansLines
 		}
 	}
@@ -187,12 +187,6 @@ func hasDecoratedEvent(head []byte) bool {
 		}
 	}
 	return false
-}
-
-func isOneValue(text []byte) bool {
-	text = bytes.TrimSpace(text)
-	length, _ := jsonscan.Skip(text)
-	return length == len(text)
 }
 
 // A frame is the text around the records of an indented list. Between opener and closer, any run of them is a document.

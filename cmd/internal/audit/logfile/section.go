@@ -236,7 +236,7 @@ func (c *section) isIntactRecord(record []byte) bool {
 	case envelope.Plain:
 		return isIntact(record) || shape.Prefixed && isIntact(record[envelope.PrefixLength(record):])
 	case envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure:
-		return wrapsIntact(shape.Format, record) && (shape.Documents || isOneValue(record))
+		return wrapsIntact(shape.Format, record) && (shape.Documents || jsonscan.IsOneValue(record))
 	case Text:
 		return !hasColor(record) && wrapsIntact(Text, record) // a color code can split a word
 	case Table:
@@ -254,7 +254,7 @@ func (c *section) narrowedOut(text []byte) bool {
 
 func (c *section) line(line []byte, offset int64, timed bool) {
 	format := c.result.Shape.Format
-	if format == Structure && startsContainer(bytes.TrimSpace(line)) && isOneValue(line) {
+	if format == Structure && startsContainer(bytes.TrimSpace(line)) && jsonscan.IsOneValue(line) {
 		c.extractor.Lines++
 		c.records.record(bytes.TrimSpace(line), origin{})
 		return
@@ -410,7 +410,7 @@ func (c *section) note(t time.Time) {
 
 func (c *section) skip(text []byte) bool {
 	c.text = text
-	return !c.mayBeSelected(text) && (isIntact(text) || isOneValue(text))
+	return !c.mayBeSelected(text) && (isIntact(text) || jsonscan.IsOneValue(text))
 }
 
 func (c *section) event(e event.Event) {
