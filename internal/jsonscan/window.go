@@ -42,13 +42,31 @@ func (w *Window) Lines() int64 {
 func (w *Window) Consumed() []byte { return w.Buffer[w.start:w.at] }
 func (w *Window) Unread() []byte   { return w.Buffer[w.at:] }
 
-// Release drops the consumed text and the next n bytes.
-func (w *Window) Release(n int) { w.start, w.at = w.at+n, w.at+n }
+// Consume moves n bytes from the unread to the consumed text.
+func (w *Window) Consume(n int) { w.at += n }
+
+// Release drops the consumed text.
+func (w *Window) Release() { w.start = w.at }
+
+// Discard drops the consumed text and up to n more bytes.
+func (w *Window) Discard(n int) {
+	for w.Release(); n > 0 && w.Has(1); w.Release() {
+		part := min(n, len(w.Unread()))
+		w.at, n = w.at+part, n-part
+	}
+}
+
+// Has reads until n bytes are unread, and reports whether there are that many.
+func (w *Window) Has(n int) bool {
+	for len(w.Unread()) < n && w.Fill() {
+	}
+	return len(w.Unread()) >= n
+}
 
 // Begin drops the consumed text and any whitespace, and returns the next byte.
 func (w *Window) Begin() byte {
-	w.Release(0)
-	defer w.Release(0)
+	w.Release()
+	defer w.Release()
 	return w.Peek()
 }
 

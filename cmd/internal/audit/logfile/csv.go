@@ -233,35 +233,33 @@ func (c *section) readTable(source io.Reader) error {
 		source = lineFeeds{source}
 	}
 	return c.readStream(source, func(in *jsonscan.Window) error {
-		rows := sieve{section: c, in: in, decode: c.row}
-		for len(in.Unread()) > 0 || in.Fill() {
-			if header := table.start - int(in.Offset()); header > 0 {
-				in.Release(min(header, len(in.Unread())))
-				continue
-			}
+		for in.Discard(table.start); in.Has(1); in.Release() {
 			length := table.rowLength(in.Unread())
-			if length == 0 && in.Fill() {
-				continue
-			} else if length == 0 && in.Err == nil {
+			for length == 0 && in.Fill() {
+				length = table.rowLength(in.Unread())
+			}
+			if length == 0 && in.Err == nil {
 				return envelope.ErrTooLarge
 			}
-			row := in.Unread()[:cmp.Or(length, len(in.Unread()))] // the last may have no line break
-			if err := rows.add(row); err != nil {
+			in.Consume(cmp.Or(length, len(in.Unread()))) // the last row may have no line break
+			if c.skipConsumed(in) {
+				continue
+			}
+			if err := c.row(in.Consumed()); err != nil {
 				return err
 			}
-			in.Release(len(row))
 		}
-		return rows.flush()
+		return nil
 	})
 }
 
-var verbMember = []byte(`verb"`) // a search that starts with a quote would stop at every other word
+var verbMember = jsonscan.NewSet(jsonscan.Word{Text: `"verb"`})
 
 func (d *dialect) isIntact(row []byte) bool {
 	const shortestEvent = 64
 	isOneLine := bytes.IndexByte(row, '\n') == len(row)-1
 	if d.holdsLines {
-		return isOneLine && bytes.Contains(row, verbMember)
+		return isOneLine && verbMember.Contains(row)
 	}
 	return isOneLine && len(row) > shortestEvent && bytes.Count(row, []byte{byte(d.delimiter)}) >= len(d.columns)-1
 }
@@ -296,6 +294,6 @@ func (c *section) row(row []byte) error {
 		defer func(before bool) { signs.hasBrokenRow = before }(signs.hasBrokenRow)
 	}
 	c.records.record(namedRow(table.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
-	table.holdsLines = table.holdsLines || c.hasOriginals && bytes.Contains(row, verbMember)
+	table.holdsLines = table.holdsLines || c.hasOriginals && verbMember.Contains(row)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -78,9 +79,9 @@ func (c *section) read(source io.Reader) error {
 	return c.readStream(source, c.readDocuments)
 }
 
-// readWhole reads an input that is not divided. Another core copies and decompresses it meanwhile.
+// readWhole reads an input that is not divided. If it is long, another core decompresses it meanwhile.
 func (c *section) readWhole(text io.Reader) error {
-	if _, isInMemory := text.(*bytes.Reader); isInMemory {
+	if _, isInMemory := text.(*bytes.Reader); isInMemory || len(c.result.Layers) == 0 {
 		return c.read(text)
 	}
 	ahead := readahead.NewReader(text)
@@ -328,9 +329,7 @@ func (c *section) readStream(source io.Reader, read func(*jsonscan.Window) error
 			p.Reason = ingest.Oversized
 		}
 		c.extractor.Lines = in.Lines() + 1
-		for hasMore := true; hasMore; hasMore = in.Fill() {
-			in.Release(len(in.Unread()))
-		}
+		in.Discard(math.MaxInt)
 		p.Lost = int(in.Offset() - p.Offset)
 		c.problem(p)
 	}
@@ -347,44 +346,22 @@ func (c *section) readStructure(in *jsonscan.Window) error {
 }
 
 func (c *section) readDocuments(in *jsonscan.Window) error {
-	records := sieve{section: c, in: in, decode: func(record []byte) error {
-		c.enter(clusterOf(record))
-		c.extractor.Record(envelope.Record{Text: record, Offset: in.Offset()})
-		return nil
-	}}
 	splitter := jsonscan.Splitter{In: in, BeginPage: func() { c.records.hasToken = false }, EndPage: c.records.page, Record: func(int) error {
-		c.records.rows++
-		return records.add(in.Consumed())
-	}}
-	return cmp.Or(splitter.Split(), records.flush())
-}
-
-// A sieve decodes those records of a stream that cannot be skipped, and the last, whose time may end the log.
-type sieve struct {
-	*section
-	in      *jsonscan.Window
-	decode  func(record []byte) error
-	end     int64  // offset after the latest record
-	skipped []byte // the latest record, unless it was decoded
-}
-
-// add takes the record at the start of the window.
-func (s *sieve) add(record []byte) error {
-	start := s.end
-	s.end, s.extractor.Lines = s.in.Offset()+int64(len(record)), s.in.Lines()+1
-	if s.skipped = s.skipped[:0]; s.timed(start, s.end) || !s.skipRecord(record) {
-		return s.decode(record)
-	}
-	s.skipped = append(s.skipped, record...)
-	return nil
-}
-
-func (s *sieve) flush() error {
-	if len(s.skipped) == 0 {
+		if c.records.rows++; !c.skipConsumed(in) {
+			c.enter(clusterOf(in.Consumed()))
+			c.extractor.Record(envelope.Record{Text: in.Consumed(), Offset: in.Offset()})
+		}
 		return nil
-	}
-	s.extractor.Events--
-	return s.decode(s.skipped)
+	}}
+	return splitter.Split()
+}
+
+// skipConsumed is skipRecord for the consumed text of a stream. It keeps samples, and the last records, whose times end the log.
+func (c *section) skipConsumed(in *jsonscan.Window) bool {
+	const longestTrailer = 16 << 10 // after the last record
+	start, mayBeLast := c.Bytes, !in.Has(longestTrailer)
+	c.Bytes, c.extractor.Lines = in.Offset()+int64(len(in.Consumed())), in.Lines()+1
+	return !mayBeLast && !c.timed(start, c.Bytes) && c.skipRecord(in.Consumed())
 }
 
 // enter sets the cluster of the events that follow.

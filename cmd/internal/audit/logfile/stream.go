@@ -16,14 +16,14 @@ import (
 const largestPage = 4 << 20
 
 func newWindow(source io.Reader) *jsonscan.Window {
-	return &jsonscan.Window{Source: source, Size: 64 << 10, Limit: envelope.MaxRecord, ErrCut: envelope.ErrTruncated}
+	return &jsonscan.Window{Source: source, Size: 256 << 10, Limit: envelope.MaxRecord, ErrCut: envelope.ErrTruncated}
 }
 
 // nextValue returns a value that is valid until the window is used again.
 func nextValue(in *jsonscan.Window, limit int) ([]byte, error) {
 	in.Begin()
 	value, _, err := in.Value(limit)
-	in.Release(0)
+	in.Release()
 	return value, err
 }
 
