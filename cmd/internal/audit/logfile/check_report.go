@@ -106,13 +106,13 @@ func (l *checkedLog) addProblem(p checkProblem, listed bool) {
 }
 
 // finish takes the result of the input, and those of its files if it is an archive. The first with events names the format.
-func (l *checkedLog) finish(results []Result) {
-	l.result = &results[0]
-	for i := range results {
-		if l.result.Events == 0 && results[i].Events > 0 {
-			l.result = &results[i]
+func (l *checkedLog) finish(results []*Result) {
+	l.result = results[0]
+	for _, r := range results {
+		if l.result.Events == 0 && r.Events > 0 {
+			l.result = r
 		}
-		l.addResult(&results[i])
+		l.addResult(r)
 	}
 	r := l.result
 	if l.Encoding = r.Layers; r.Events > 0 {

@@ -57,11 +57,10 @@ func extend(periods []period, next period) []period {
 
 // Coverage returns what the files cannot speak for between two times. Without from, the range is the period of the files;
 // otherwise a zero until means now.
-func Coverage(results []Result, from, until, now time.Time) coverage.Coverage {
+func Coverage(results []*Result, from, until, now time.Time) coverage.Coverage {
 	var c coverage.Coverage
 	var files []*Result
-	for i := range results {
-		r := &results[i]
+	for _, r := range results {
 		if r.isDamaged() {
 			c.Exclude(coverage.Span{Cause: coverage.Unreadable, Detail: fmt.Sprintf("%q cannot be read in full", r.Path)})
 		} else if cause, remedy := r.unread(); cause != "" {

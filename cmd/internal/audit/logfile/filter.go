@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -29,11 +30,8 @@ type Selection struct {
 
 // A filter is a Selection that is ready for use. A nil Set matches any text.
 type filter struct {
-	words, also   *jsonscan.Set
-	match         func(*event.Event) bool
-	bareAlso      [][]byte // the words of also, without quotes
-	alsoAfterVerb bool
-	hasName       bool
+	Selection
+	words, also *jsonscan.Set
 }
 
 // searchable allows the quotes, as they are or escaped, that delimit a short word.
@@ -41,18 +39,14 @@ var searchable = regexp.MustCompile(`^"?[\w.:@-]+["\\]?$`)
 
 func newFilter(s *Selection) *filter {
 	if s == nil {
-		return &filter{match: func(*event.Event) bool { return true }}
+		return &filter{Selection: Selection{Match: ingest.AllEvents.Matches}}
 	}
-	var bareAlso [][]byte
-	for _, word := range s.Also {
-		bareAlso = append(bareAlso, bytes.Trim([]byte(word), `"\`))
-	}
-	return &filter{newSet(s.Words, s.Name), newSet(s.Also, ""), s.Match, bareAlso, s.AlsoAfterVerb, s.Name != ""}
+	return &filter{*s, newSet(s.Words, s.Name), newSet(s.Also, "")}
 }
 
 // hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
 func (f *filter) hasBareWord(text []byte) bool {
-	return slices.ContainsFunc(f.bareAlso, func(word []byte) bool { return bytes.Contains(text, word) })
+	return slices.ContainsFunc(f.Also, func(word string) bool { return bytes.Contains(text, []byte(strings.Trim(word, `"\`))) })
 }
 
 func newSet(texts []string, name string) *jsonscan.Set {
@@ -111,7 +105,7 @@ func (f *filter) isHarmless(text []byte) bool {
 	}
 	head := slices.Concat(text[:cap(text)-cap(object)+len(object)], []byte("}")) // object is a slice of text
 	var e event.Event
-	return json.Unmarshal(head, &e) == nil && e.Verb != "" && e.User.Username != "" && (!f.mentions(head) || !f.match(&e))
+	return json.Unmarshal(head, &e) == nil && e.Verb != "" && e.User.Username != "" && (!f.mentions(head) || !f.Match(&e))
 }
 
 var (
@@ -142,7 +136,7 @@ func (f *filter) mayHide(p ingest.Problem) bool {
 		return false
 	}
 	if !p.Mismatch || starts > 0 || bare[0] == '{' && !jsonscan.IsOneValue(text) || slices.ContainsFunc(eventMembers, func(m string) bool { return count(m) > 0 }) {
-		lostSender := f.hasName && count(`"sourceIPs"`) < max(starts, 1) // which follows the user and the impersonated user
+		lostSender := f.Name != "" && count(`"sourceIPs"`) < max(starts, 1) // which follows the user and the impersonated user
 		return mentions || lostSender || count(`","verb":"`) < max(starts, 1)
 	}
 	return mentions && (secretPath.Match(bare) || respelledEvent.Match(bare))

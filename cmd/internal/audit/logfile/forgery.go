@@ -23,11 +23,14 @@ func isUserAgent(value []byte) bool {
 	return bytes.Contains(value[:min(len(value), 128)], []byte(") kubernetes/")) && userAgent.Match(value)
 }
 
-func (s *signs) addAgentPlaces(places ...string) {
+// places are the first few distinct paths at which something was found.
+type places []string
+
+func (p *places) add(paths ...string) {
 	const mostPlaces = 16
-	for _, place := range places {
-		if len(s.agentPlaces) < mostPlaces && !slices.Contains(s.agentPlaces, place) {
-			s.agentPlaces = append(s.agentPlaces, place)
+	for _, path := range paths {
+		if len(*p) < mostPlaces && !slices.Contains(*p, path) {
+			*p = append(*p, path)
 		}
 	}
 }
@@ -40,7 +43,7 @@ func (r reading) hasMultilineName() bool {
 
 // forgeable returns an errForgeable if any event of the input may be a client's text.
 func (r *Result) forgeable() error {
-	places := r.places
+	places := r.eventPlaces
 	if r.Shape.Format == envelope.Plain {
 		places = []string{origin{}.path()}
 	}

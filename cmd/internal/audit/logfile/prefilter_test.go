@@ -57,7 +57,7 @@ func TestPrefilterAndSectionsLoseNothing(t *testing.T) {
 			},
 		})
 		require.NoError(t, err)
-		return results[0], found
+		return *results[0], found
 	}
 	for _, shape := range append(auditlog.Shapes(), cli, loki) {
 		r, found := scan(shape.Wrap(all))

@@ -69,12 +69,12 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	}
 	logs := &Summary{Coverage: Coverage(results, from, until, now)}
 	var failures []error
-	for i := range results {
-		if r := &results[i]; errors.Is(r.Err, errForgeable) {
+	for _, r := range results {
+		if errors.Is(r.Err, errForgeable) {
 			return fmt.Errorf("%s: %w", printable.Name(r.Path), r.Err)
 		}
-		if err := logs.add(&results[i], s.Warn); err != nil {
-			failures = append(failures, fmt.Errorf("%s: %w", printable.Name(results[i].Path), err))
+		if err := logs.add(r, s.Warn); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", printable.Name(r.Path), err))
 		}
 	}
 	switch {
@@ -103,10 +103,10 @@ func (s *Summary) ClusterName(id string) string {
 	return name
 }
 
-func (s *Summary) selectClusters(results []Result, q *Source) error {
+func (s *Summary) selectClusters(results []*Result, q *Source) error {
 	all := map[string]bool{}
-	for i := range results {
-		maps.Copy(all, results[i].clusters)
+	for _, r := range results {
+		maps.Copy(all, r.clusters)
 	}
 	s.Clusters = slices.Sorted(maps.Keys(all))
 	names := func() string {

@@ -89,7 +89,7 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 		}
 		return
 	}
-	r.addAgentPlaces(s.agentPlaces...)
+	r.agentPlaces.add(s.agentPlaces...)
 	before, rowsBefore, hadToken := r.results, r.rows, r.hasToken
 	r.hasToken = false            // if this is a page, it is the one that the token named
 	var longest, withEvents int64 // lengths of lists; one without events can be a histogram or a schema

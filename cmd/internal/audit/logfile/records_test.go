@@ -125,7 +125,7 @@ func TestPrefilterOfTablesAndEntries(t *testing.T) {
 			},
 		})
 		require.NoError(t, err)
-		return results[0], lists
+		return *results[0], lists
 	}
 	for name, export := range map[string]string{"fields": csvOf(flat, ','), "lines": csvOf(held, ';'), "entries": entries.String()} {
 		r, lists := scan(export)

@@ -97,7 +97,6 @@ type Result struct {
 
 	looksLike string // empty for blank input
 	frame     frame
-	places    []string // where the events of a Structure were found
 	clusters  map[string]bool
 	table     *dialect
 	paging    paging
@@ -115,9 +114,10 @@ type signs struct {
 	hasUnread     bool  // a record without an event has encoded data or a request for Secrets
 	lookalikes    int64 // refused records that share only the name of a field with events
 
-	agentPlaces       []string // where records without an event have a user agent
-	hasUnquotedFields bool     // fields are exported as text in which a line break starts a record
-	hasBrokenRow      bool     // a row has the wrong width, or the name of its object has a line break
+	eventPlaces       places // where the record reader found events
+	agentPlaces       places // where records without an event have a user agent
+	hasUnquotedFields bool   // fields are exported as text in which a line break starts a record
+	hasBrokenRow      bool   // a row has the wrong width, or the name of its object has a line break
 }
 
 func (s *signs) merge(other signs) {
@@ -125,7 +125,8 @@ func (s *signs) merge(other signs) {
 	s.isWindows1252, s.hasUnread = s.isWindows1252 || other.isWindows1252, s.hasUnread || other.hasUnread
 	s.hasUnquotedFields, s.hasBrokenRow = s.hasUnquotedFields || other.hasUnquotedFields, s.hasBrokenRow || other.hasBrokenRow
 	s.lookalikes += other.lookalikes
-	s.addAgentPlaces(other.agentPlaces...)
+	s.eventPlaces.add(other.eventPlaces...)
+	s.agentPlaces.add(other.agentPlaces...)
 }
 
 // unread says why the input may lack events although nothing in it is damaged, and what to do. Otherwise it returns "".
@@ -145,7 +146,7 @@ func (r *Result) unread() (cause, remedy string) {
 // Format names the input's shape, compression and encoding.
 func (r *Result) Format() string {
 	shape := r.Shape.String()
-	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.places)), " and ")); r.Shape.Format {
+	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.eventPlaces[:min(len(r.eventPlaces), 3)])), " and ")); r.Shape.Format {
 	case Structure:
 		shape = "events found by structure at " + places
 	case Table:
@@ -177,7 +178,7 @@ type scan struct {
 }
 
 // Scan reads the inputs and returns a result for each, followed by those of its files if it is an archive. It fails only if ctx ends.
-func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
+func Scan(ctx context.Context, inputs []Input, o Options) ([]*Result, error) {
 	s := &scan{Options: o, ctx: ctx, total: totalSize(inputs), filter: newFilter(o.Selection)}
 	defer runtime.KeepAlive(make([]byte, gcBallast))
 	var stop func()
@@ -198,15 +199,13 @@ func Scan(ctx context.Context, inputs []Input, o Options) ([]Result, error) {
 	select {
 	case <-done:
 		joinPages(s.results)
-		results := make([]Result, len(s.results))
-		for i, r := range s.results {
+		for _, r := range s.results {
 			r.Err = cmp.Or(r.forgeable(), r.Err)
 			if r.InDirectory && r.Events == 0 {
 				r.Relevant -= r.lookalikes
 			}
-			results[i] = *r
 		}
-		return results, ctx.Err()
+		return s.results, ctx.Err()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -27,7 +27,7 @@ func scanInput(t testing.TB, path string, o Options) (Result, []event.Event) {
 	o.Selection, o.Event = &Selection{Words: []string{"secrets", event.Resource}, Match: ingest.SecretRequests.Matches}, func(e event.Event, _ string) { events = append(events, e) }
 	results, err := Scan(t.Context(), []Input{{Path: path}}, o)
 	require.NoError(t, err)
-	return results[0], events
+	return *results[0], events
 }
 
 func scanText(t testing.TB, text string) (Result, []event.Event) {

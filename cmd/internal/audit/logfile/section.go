@@ -35,10 +35,9 @@ type section struct {
 	records     *recordReader
 	noLineBreak bool
 
-	text     []byte // of the event that is being decoded
-	cluster  string // of the record that is being read
-	clusters bool   // a record has named one
-	place    string // where the record reader last found an event
+	text     []byte          // of the event that is being decoded
+	cluster  string          // of the record that is being read
+	clusters map[string]bool // that its records have named
 
 	hasOriginals bool // among the readings
 
@@ -54,9 +53,9 @@ type clusterEvent struct {
 }
 
 func newSection(s *scan, r *Result, first, last bool) *section {
-	c := &section{scan: s, filter: s.filter, result: r, first: first, last: last}
+	c := &section{scan: s, filter: s.filter, result: r, first: first, last: last, clusters: map[string]bool{}}
 	c.records = newRecordReader(c.found)
-	needsAttention := func(e *event.Event) bool { return lostField(e) != "" || c.match(e) }
+	needsAttention := func(e *event.Event) bool { return lostField(e) != "" || c.Match(e) }
 	c.extractor = ingest.Extractor{
 		Format: r.Shape.Format, Selection: ingest.NewSelection(needsAttention, c.skip, c.isHarmless), Event: c.event, Problem: c.problem,
 		Unwrapped: func(text []byte) { c.note(envelope.EventTime(text)) },
@@ -166,6 +165,7 @@ func (c *section) finish(err error) {
 	r.Add(c.Counts)
 	r.paging.add(c.records.paging, c.last)
 	r.merge(c.records.signs)
+	maps.Copy(r.clusters, c.clusters)
 	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
 	if c.first {
 		if c.Events == 0 {
@@ -223,7 +223,7 @@ func (c *section) skipRecord(record []byte) bool {
 	if c.result.Shape.Format == Text {
 		c.records.textLine(record)
 	}
-	if c.extractor.Events++; c.clusters {
+	if c.extractor.Events++; len(c.clusters) > 0 {
 		c.enter(clusterOf(record))
 	}
 	return true
@@ -250,7 +250,7 @@ func (c *section) isIntactRecord(record []byte) bool {
 func (c *section) narrowedOut(text []byte) bool {
 	hasQuotedVerbs := !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
 	return c.also != nil && c.scan.secretReads.Load() && !c.also.Contains(text) && (hasQuotedVerbs || !c.hasBareWord(text)) &&
-		(!c.alsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp")))
+		(!c.AlsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp")))
 }
 
 func (c *section) line(line []byte, offset int64, timed bool) {
@@ -272,7 +272,7 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 		}
 		c.extractor.Lines--
 	}
-	if c.cluster = ""; timed || c.clusters {
+	if timed || len(c.clusters) > 0 {
 		c.enter(clusterOf(line))
 	}
 	if len(line) == 0 {
@@ -285,7 +285,6 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 
 // found takes a reading of the record reader.
 func (c *section) found(r *reading) {
-	const mostPlaces = 3
 	if r.err != nil {
 		c.refused(r.err)
 		return
@@ -306,12 +305,8 @@ func (c *section) found(r *reading) {
 	default:
 		c.problem(ingest.Problem{Text: r.text, Lost: len(r.text), Reason: ingest.Malformed, Detail: "the event is truncated, or inside other text", Relevant: true})
 	}
-	if place := r.path(); c.extractor.Events > before && place != c.place {
-		c.scan.mu.Lock()
-		defer c.scan.mu.Unlock()
-		if c.place = place; len(c.result.places) < mostPlaces && !slices.Contains(c.result.places, place) {
-			c.result.places = append(c.result.places, place)
-		}
+	if c.extractor.Events > before {
+		c.records.eventPlaces.add(r.path())
 	}
 }
 
@@ -366,12 +361,9 @@ func (c *section) skipConsumed(in *jsonscan.Window) bool {
 
 // enter sets the cluster of the events that follow.
 func (c *section) enter(cluster string) {
-	if cluster != "" && cluster != c.cluster {
-		c.scan.mu.Lock()
-		defer c.scan.mu.Unlock()
-		c.clusters, c.result.clusters[cluster] = true, true
+	if c.cluster = cluster; cluster != "" {
+		c.clusters[cluster] = true
 	}
-	c.cluster = cluster
 }
 
 // wanted applies --cluster. An event without a cluster belongs to any.
@@ -427,7 +419,7 @@ func (c *section) deliver() {
 
 func (c *section) problem(p ingest.Problem) {
 	if isUserAgent(p.Text) {
-		c.records.addAgentPlaces(origin{}.path())
+		c.records.agentPlaces.add(origin{}.path())
 	}
 	isRelevant := c.mayHide(p)
 	if c.Unreadable++; isRelevant {
