@@ -160,7 +160,7 @@ func listOf(value []byte) (list []string) {
 	return list
 }
 
-// entries returns the values of a map by key. A store may have changed the spelling of a key, which is restored if it is known.
+// entries returns the values of a map by key. Stores change the spelling of keys, so all but the known ones stay folded.
 func (f *fields) entries(path string, known []string) map[string][][]byte {
 	entries := map[string][][]byte{}
 	for _, candidate := range f.all {
@@ -168,22 +168,13 @@ func (f *fields) entries(path string, known []string) map[string][][]byte {
 		if !ok || folded == "" || isPlaceholder(unquote(candidate.value)) {
 			continue
 		}
-		key := unfoldedSuffix(candidate.key, len(folded))
+		key := folded
 		if i := slices.IndexFunc(known, func(k string) bool { return fold(k) == strings.TrimRight(folded, "0123456789") }); i >= 0 {
 			key = known[i]
 		}
 		entries[key] = append(entries[key], candidate.value)
 	}
 	return entries
-}
-
-// unfoldedSuffix returns the shortest end of key that folds to the given length.
-func unfoldedSuffix(key string, length int) string {
-	start := len(key)
-	for ; length > 0 && start > 0; start-- {
-		length -= len(fold(key[start-1 : start]))
-	}
-	return key[start:]
 }
 
 // number returns a status code, which may be text or have a fraction of zero.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/internal/jsonscan"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -24,10 +25,10 @@ var (
 		event.DecisionAnnotation, event.ReasonAnnotation, event.PasswordUnchangedAnnotation, event.PasswordWrittenAnnotation,
 		event.MigrationAnnotation, event.DryRunAnnotation, "authentication.kubernetes.io/issued-credential-id",
 	}
-	knownExtras = []string{
+	knownExtras = append(attribution.PersonKeys(),
 		"authentication.kubernetes.io/credential-id", "authentication.kubernetes.io/pod-name", "authentication.kubernetes.io/pod-uid",
-		"authentication.kubernetes.io/node-name", "sessionName", "arn", "canonicalArn", "accessKeyId", "principalId",
-	}
+		"authentication.kubernetes.io/node-name", "arn", "canonicalArn",
+	)
 	stages = []event.Stage{event.RequestReceived, "ResponseStarted", event.ResponseComplete, event.Panic}
 	// secretURI captures the namespace and name in a request for Secrets.
 	secretURI = regexp.MustCompile(`^/api/v1/(?:watch/)?(?:namespaces/([^/?]+)/)?secrets(?:/([^/?]+))?`)

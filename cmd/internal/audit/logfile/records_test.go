@@ -176,10 +176,6 @@ func TestValuesWithoutNamesAreRecords(t *testing.T) {
 	require.Len(t, events, 2)
 }
 
-func TestUnfoldedSuffix(t *testing.T) {
-	require.Equal(t, "io/a-b_", unfoldedSuffix("annotations."+strings.Repeat("-", 1<<20)+"é.io/a-b_", len("ioab")))
-}
-
 func TestParseTime(t *testing.T) {
 	want := time.Date(2026, 5, 14, 20, 0, 0, 0, time.UTC)
 	for column, texts := range map[string][]string{
