@@ -44,10 +44,6 @@ type View interface {
 	List(ctx context.Context, namespace, name string) (accounts []*Account, omitted []string, err error)
 	// CanExist reports whether an account can have this namespace and name.
 	CanExist(namespace, name string) bool
-}
-
-// Declarations is a View that also knows which accounts are declared.
-type Declarations interface {
 	// CheckServed fails unless List shows every declared login. An empty namespace is any.
 	CheckServed(ctx context.Context, namespace string) error
 }

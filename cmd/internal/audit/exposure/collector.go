@@ -6,6 +6,7 @@ package exposure
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ type object struct {
 
 // A sight is the subject's latest access to an object.
 type sight struct {
+	action    Action // if the value is still the same
 	access    string
 	at, until time.Time
 	first     time.Time // of the earliest access
@@ -147,7 +149,7 @@ func (c *Collector) addAlias(a attribution.Actor) {
 // Add takes a request of the subject.
 func (c *Collector) Add(r *audit.Request) {
 	e := &r.Event
-	s := sight{at: e.RequestReceivedTimestamp, first: e.RequestReceivedTimestamp, until: e.StageTimestamp}
+	s := sight{action: Check, at: e.RequestReceivedTimestamp, first: e.RequestReceivedTimestamp, until: e.StageTimestamp}
 	switch {
 	case r.Finished():
 	case e.Verb == "watch":
@@ -190,6 +192,7 @@ func (c *Collector) addSecretRequest(e *event.Event, s sight) {
 	switch {
 	case access == "":
 	case access == audit.Read, access == audit.Write && s.access == "wrote", readsRelease:
+		s.action = Rotate
 		c.addSight(c.seen, key, s, e)
 	default:
 		c.addSight(c.maybeSeen, key, s, e)
@@ -206,6 +209,12 @@ func (c *Collector) addSight(sights map[object]sight, key object, s sight, e *ev
 	}
 	sights[key] = sights[key].merge(s)
 	c.addContext(key, e)
+}
+
+// sightsOf returns the subject's requests for a Secret, the certain ones first, and then the lists that can have returned it.
+func (c *Collector) sightsOf(secret object) []sight {
+	sights := []sight{c.seen[secret], c.maybeSeen[secret], c.maybeSeen[object{Secret, secret.namespace, ""}], c.maybeSeen[object{kind: Secret}]}
+	return slices.DeleteFunc(sights, func(s sight) bool { return s.access == "" })
 }
 
 func (c *Collector) addContext(key object, e *event.Event) {

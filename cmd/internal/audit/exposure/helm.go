@@ -78,12 +78,12 @@ func (c *Collector) exists(secret object) bool {
 }
 
 // releaseRow ends only when the release is uninstalled: an upgrade carries the values over, and prunes old revisions.
-func (c *Collector) releaseRow(newest object, s sight, action Action) Row {
+func (c *Collector) releaseRow(newest object, s sight) Row {
 	h, deleted := c.histories[newest], c.lastDeletion(newest)
 	if c.exists(newest) {
 		deleted = write{}
 	}
-	row := changedSince(s, action, deleted, Deleted)
+	row := changedSince(s, deleted, Deleted)
 	if last := later(h.Kept, h.Written); row.State == NotWritten && last.time().After(s.at) {
 		row.setChange(row.Action, NotChanged, last)
 	}

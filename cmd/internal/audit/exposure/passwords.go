@@ -233,21 +233,16 @@ func (p *password) addFromView(found result) (mints int) {
 // addReads covers a stored form that is more than a hash. It is valid even if it was never issued or is revoked.
 func (p *password) addReads(stored time.Time, add func(Action, string, time.Time, State)) {
 	a := p.account
-	sights := []sight{p.seen[p.secret()], p.maybeSeen[p.secret()], p.maybeSeen[object{Secret, a.Namespace, ""}], p.maybeSeen[object{kind: Secret}]}
-	for i, s := range sights {
-		action, state := Check, Current
-		if !s.until.After(stored.Add(-ledger.ClockSkew)) {
-			state = NotApplied
+	for _, s := range p.sightsOf(p.secret()) {
+		switch isReplaced := !s.until.After(stored.Add(-ledger.ClockSkew)); {
+		case a.Hashed, isReplaced && !a.NotApplied:
+		case !a.Plaintext:
+			add(Check, s.access, s.at, FormatUnknown)
+		case isReplaced:
+			add(s.action, s.access, s.at, NotApplied)
+		default:
+			add(s.action, s.access, s.at, Current)
 		}
-		if a.Hashed || s.access == "" || state == NotApplied && !a.NotApplied {
-			continue
-		}
-		if !a.Plaintext {
-			state = FormatUnknown
-		} else if i == 0 {
-			action = Rotate
-		}
-		add(action, s.access, s.at, state)
 	}
 }
 

@@ -116,8 +116,7 @@ func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, 
 		}
 	}
 	revisions := c.newestRevisions()
-	for i, sights := range []map[object]sight{c.seen, c.maybeSeen} {
-		action := []Action{Rotate, Check}[i]
+	for _, sights := range []map[object]sight{c.seen, c.maybeSeen} {
 		for key, s := range sights {
 			if _, isAccount := credentialOf(key); isAccount {
 				continue
@@ -128,9 +127,9 @@ func (c *Collector) Rows(accounts []*audit.Account, own attribution.Identities, 
 			case key.name == "":
 				row.Secrets, row.Reason = c.listedBy(key, s, namespace), "may include Secrets that the log does not name"
 			case key.kind == helmRelease:
-				row = c.releaseRow(revisions[key], s, action)
+				row = c.releaseRow(revisions[key], s)
 			case key.namespace != "":
-				row = c.secretRow(key, s, action)
+				row = c.secretRow(key, s)
 			}
 			row.merge(c.contexts[key])
 			found.add(key, row)

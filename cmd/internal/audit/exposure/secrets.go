@@ -157,17 +157,17 @@ func (c *Collector) lastDeletion(secret object) write {
 	return later(c.histories[secret].Deleted, c.histories[object{Secret, secret.namespace, ""}].Deleted)
 }
 
-// secretRow says what has happened to a Secret since the subject saw it. The action applies if its value is the same.
-func (c *Collector) secretRow(key object, s sight, action Action) Row {
+// secretRow says what has happened to a Secret since the subject saw it.
+func (c *Collector) secretRow(key object, s sight) Row {
 	h, target := c.histories[key], c.targets[key]
 	last, state := c.lastDeletion(key), Deleted
 	if written := later(h.Written, target.lastPublished()); written.At > last.At {
 		last, state = written, Written
 	}
-	row := changedSince(s, action, last, state)
+	row := changedSince(s, last, state)
 	switch {
 	case target.hidesLogin(s):
-		row.Action, row.State = action, LoginUnknown
+		row.Action, row.State = s.action, LoginUnknown
 	case row.State == NotWritten && h.Kept.time().After(s.at):
 		row.setChange(row.Action, NotChanged, h.Kept)
 	case row.State == Written && max(h.ByPerson, target.lastPublished().At) <= s.at.UnixMicro():
@@ -179,13 +179,13 @@ func (c *Collector) secretRow(key object, s sight, action Action) Row {
 	return row
 }
 
-func changedSince(s sight, action Action, last write, state State) Row {
+func changedSince(s sight, last write, state State) Row {
 	row := Row{Action: Check, Access: s.access, Time: s.at, State: NotWritten}
 	if at := last.time(); at.After(s.at) || state == Deleted && last.At == s.at.UnixMicro() {
 		row.setChange(Check, state, last)
 	}
 	if !last.time().After(s.until) { // a watch also delivers the writes before its end
-		row.Action = action
+		row.Action = s.action
 	}
 	return row
 }

@@ -48,6 +48,9 @@ func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
 	}
 	s.incomplete, s.watermark = covered.Incomplete, covered.End
 	return s.followTokens(func(text string) error {
+		if s.tokens.deferred != nil {
+			return s.replayDeferred()
+		}
 		query.Sender = text
 		covered, err := source.Requests(ctx, query, s.Collector)
 		s.exclude(covered.Missing...)
@@ -144,9 +147,7 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
 	}
-	if declared, ok := view.(audit.Declarations); ok {
-		s.scope.unlisted = declared.CheckServed(ctx, s.Namespace)
-	}
+	s.scope.unlisted = view.CheckServed(ctx, s.Namespace)
 	s.Accounts = accounts
 	s.Notes = append(s.Notes, fmt.Sprintf("Accounts checked in the Credential view: %d.", len(accounts)))
 	return nil

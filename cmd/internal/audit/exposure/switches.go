@@ -200,20 +200,19 @@ func (t *target) hidesLogin(s sight) bool {
 // A heldLogin is a password that the subject got from a target.
 type heldLogin struct {
 	sight
-	action Action
-	valid  time.Time // when it was the login's password
+	valid time.Time // when it was the login's password
 }
 
 // held returns the login's newest password that the target had during a sight, which spans all of the subject's reads.
-func (t *target) held(login string, s sight, action Action) (h heldLogin, ok bool) {
-	h, ok = heldLogin{s, action, slices.MinFunc([]time.Time{s.first, t.firstWrite.start}, time.Time.Compare)}, !t.firstWrite.created
+func (t *target) held(login string, s sight) (h heldLogin, ok bool) {
+	h, ok = heldLogin{s, slices.MinFunc([]time.Time{s.first, t.firstWrite.start}, time.Time.Compare)}, !t.firstWrite.created
 	for _, p := range t.publications {
 		if p.write.start.After(s.until) {
 			break
 		}
 		own := slices.IndexFunc(p.mints, func(c call) bool { return c.name == login })
 		if own >= 0 {
-			h.action, h.valid, ok = action, p.mints[own].end, true
+			h.action, h.valid, ok = s.action, p.mints[own].end, true
 		} else if !p.unsettled && p.write.end.Before(s.first) {
 			h.action = Check // a switch that was killed during its restart leaves the previous password in the Secret
 		}
@@ -224,18 +223,13 @@ func (t *target) held(login string, s sight, action Action) (h heldLogin, ok boo
 // addLogins marks the passwords that a switch rotates, and notes those that the subject holds.
 func (c *Collector) addLogins(get func(object) *password) {
 	for _, t := range c.targets {
-		sights := []sight{c.seen[t.object], c.maybeSeen[t.object], c.maybeSeen[object{Secret, t.namespace, ""}], c.maybeSeen[object{kind: Secret}]}
 		for _, login := range t.logins {
 			p := get(object{Password, t.namespace, login})
 			if p.target == nil || t.lastPublished().At > p.target.lastPublished().At {
 				p.target = t
 			}
-			for i, s := range sights {
-				action := Check
-				if i == 0 {
-					action = Rotate
-				}
-				if h, ok := t.held(login, s, action); ok && s.access != "" {
+			for _, s := range c.sightsOf(t.object) {
+				if h, ok := t.held(login, s); ok {
 					p.held = append(p.held, h)
 				}
 			}

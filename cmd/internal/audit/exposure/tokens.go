@@ -49,13 +49,7 @@ func (t *issuedTokens) nextRound() (text string) {
 func (c *Collector) followTokens(search func(text string) error) error {
 	c.repeating = true
 	for len(c.tokens.pending) > 0 {
-		var err error
-		if text := c.tokens.nextRound(); c.tokens.deferred == nil {
-			err = search(text)
-		} else {
-			err = c.replayDeferred()
-		}
-		if err != nil {
+		if err := search(c.tokens.nextRound()); err != nil {
 			return err
 		}
 	}
