@@ -69,7 +69,7 @@ type Collector struct {
 func NewCollector(q AccessQuery) *Collector {
 	return &Collector{
 		query: q,
-		rows:  folder{groups: map[groupKey][]*group{}, repeats: maxRepeats, everyAddress: q.EveryAddress, extra: map[extraKey]*group{}},
+		rows:  folder{groups: map[groupKey]*group{}, addresses: map[requestKey][]string{}, repeats: maxRepeats, everyAddress: q.EveryAddress},
 	}
 }
 
@@ -104,7 +104,7 @@ func (c *Collector) Add(request *audit.Request) {
 	if r.Cluster = request.Cluster; audit.IsPattern(q.Name) {
 		r.Secret = secretOf(e)
 	}
-	if c.rows.add(r); len(c.rows.groups) > manyRows && q.Large != nil {
+	if c.rows.add(r); len(c.rows.addresses) > manyRows && q.Large != nil {
 		q.Large()
 		q.Large = nil
 	}
@@ -136,7 +136,7 @@ func newestFirst(a, b AccessRow) int {
 
 // TooLarge reports whether the Collector has stopped at AccessQuery.MaxRows.
 func (c *Collector) TooLarge() bool {
-	return c.query.MaxRows > 0 && len(c.rows.groups) > c.query.MaxRows
+	return c.query.MaxRows > 0 && len(c.rows.addresses) > c.query.MaxRows
 }
 
 // AddressesOmitted reports whether AccessQuery.EveryAddress exceeded its limit. Call it after Rows.

@@ -1,7 +1,6 @@
 package who
 
 import (
-	"iter"
 	"slices"
 	"strings"
 	"unique"
@@ -22,7 +21,8 @@ const (
 	MaxExtraAddresses = 100_000
 )
 
-type groupKey struct {
+// A requestKey is what the repeats of a request share.
+type requestKey struct {
 	kind              unique.Handle[requestKind]
 	namespace, secret string
 }
@@ -42,27 +42,27 @@ type group struct {
 	each   []AccessRow // nil if there is one, or once they are folded
 }
 
-// An extraKey identifies a group that only AccessQuery.EveryAddress keeps.
-type extraKey struct {
-	first    *group // of its groupKey
-	address  string
-	overflow bool // the group holds all addresses beyond MaxExtraAddresses
+type groupKey struct {
+	requestKey
+	address       string
+	manyAddresses bool
 }
 
 // A folder turns requests into rows.
 type folder struct {
-	groups   map[groupKey][]*group
-	repeats  int // that are not folded
-	unfolded int // rows in all groups' each
+	groups    map[groupKey]*group
+	addresses map[requestKey][]string // up to the limit for the user
+	repeats   int                     // that are not folded
+	unfolded  int                     // rows in all groups' each
 
 	everyAddress bool
-	extra        map[extraKey]*group
+	extra        int // groups beyond those limits
 	overflowed   bool
 }
 
-func keyOf(r *AccessRow) groupKey {
+func keyOf(r *AccessRow) requestKey {
 	program, _, _ := strings.Cut(r.UserAgent, "/")
-	return groupKey{unique.Make(requestKind{r.Actor(), r.Access, r.Effect, r.Cluster, r.Verb, program, r.Code}), r.Namespace, r.Secret}
+	return requestKey{unique.Make(requestKind{r.Actor(), r.Access, r.Effect, r.Cluster, r.Verb, program, r.Code}), r.Namespace, r.Secret}
 }
 
 func (f *folder) add(r AccessRow) {
@@ -74,54 +74,28 @@ func (f *folder) add(r AccessRow) {
 	}
 	r.Secret, r.AuditID = strings.Clone(r.Secret), strings.Clone(r.AuditID)
 	key := keyOf(&r)
-	groups := f.groups[key]
-	i := slices.IndexFunc(groups, func(g *group) bool { return g.folded.ManyAddresses || g.folded.Address == r.Address })
-	switch {
-	case i >= 0:
-		f.repeat(groups[i], r)
-	case len(groups) < maxAutomatedAddresses || !r.Automated && len(groups) < maxPersonAddresses:
-		f.groups[key] = append(groups, &group{folded: r})
+	own, many := groupKey{key, r.Address, false}, groupKey{key, "", true}
+	switch addresses := f.addresses[key]; {
+	case f.groups[own] != nil:
+		f.repeat(f.groups[own], r)
+	case f.groups[many] != nil:
+		f.groups[many].folded.merge(r)
+	case len(addresses) < maxAutomatedAddresses, !r.Automated && len(addresses) < maxPersonAddresses:
+		f.groups[own], f.addresses[key] = &group{folded: r}, append(addresses, r.Address)
+	case f.everyAddress && f.extra < MaxExtraAddresses:
+		f.groups[own], f.extra = &group{folded: r}, f.extra+1
 	case f.everyAddress:
-		f.addExtra(groups[0], r)
+		r.ManyAddresses, f.overflowed = true, true
+		f.groups[many] = &group{folded: r}
 	default:
 		r.ManyAddresses = true
-		for _, g := range groups {
-			r.merge(g.folded)
-			f.fold(g)
+		for _, address := range addresses {
+			earlier := groupKey{key, address, false}
+			r.merge(f.groups[earlier].folded)
+			f.fold(f.groups[earlier])
+			delete(f.groups, earlier)
 		}
-		f.groups[key] = []*group{{folded: r}}
-	}
-}
-
-func (f *folder) addExtra(first *group, r AccessRow) {
-	own, overflow := extraKey{first: first, address: r.Address}, extraKey{first: first, overflow: true}
-	switch {
-	case f.extra[own] != nil:
-		f.repeat(f.extra[own], r)
-	case len(f.extra) < MaxExtraAddresses:
-		f.extra[own] = &group{folded: r}
-	case f.extra[overflow] != nil:
-		f.extra[overflow].folded.merge(r)
-	default:
-		r.ManyAddresses, f.overflowed = true, true
-		f.extra[overflow] = &group{folded: r}
-	}
-}
-
-func (f *folder) allGroups() iter.Seq[*group] {
-	return func(yield func(*group) bool) {
-		for _, groups := range f.groups {
-			for _, g := range groups {
-				if !yield(g) {
-					return
-				}
-			}
-		}
-		for _, g := range f.extra {
-			if !yield(g) {
-				return
-			}
-		}
+		f.groups[many] = &group{folded: r}
 	}
 }
 
@@ -135,7 +109,7 @@ func (f *folder) repeat(g *group, r AccessRow) {
 	}
 	for g.folded.merge(r); f.unfolded > maxUnfolded; {
 		f.repeats /= 2
-		for g := range f.allGroups() {
+		for _, g := range f.groups {
 			if g.folded.Count > f.repeats {
 				f.fold(g)
 			}
@@ -158,12 +132,8 @@ func (r *AccessRow) merge(other AccessRow) {
 }
 
 func (f *folder) all() (rows []AccessRow) {
-	count := 0
-	for g := range f.allGroups() {
-		count += max(len(g.each), 1)
-	}
-	rows = slices.Grow(rows, count) // growing in steps takes more memory than the groups
-	for g := range f.allGroups() {
+	rows = slices.Grow(rows, len(f.groups)+f.unfolded) // growing in steps takes more memory than the groups
+	for _, g := range f.groups {
 		if rows = append(rows, g.each...); g.each == nil {
 			rows = append(rows, g.folded)
 		}
