@@ -88,6 +88,22 @@ func (c Coverage) describeEnd(until, now time.Time) string {
 	return ""
 }
 
+// An Extent is the earliest and the latest of some times. Both are zero if there was none.
+type Extent struct {
+	First time.Time `json:"firstTime,omitzero"`
+	Last  time.Time `json:"lastTime,omitzero"`
+}
+
+// Include ignores the zero time.
+func (e *Extent) Include(t time.Time) {
+	if !t.IsZero() && (e.First.IsZero() || t.Before(e.First)) {
+		e.First = t
+	}
+	if t.After(e.Last) {
+		e.Last = t
+	}
+}
+
 // An Awaiter is a Source whose events arrive with a delay.
 type Awaiter interface {
 	// Await gives the events of requests up to a time a few seconds to arrive.

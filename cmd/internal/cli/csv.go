@@ -8,13 +8,15 @@ import (
 	"github.com/mintlog/mintlog/cmd/printable"
 )
 
-// WriteCSVRow writes cells that stay text in a spreadsheet.
-func WriteCSVRow(out io.Writer, cells []string) error {
-	row := make([]string, len(cells))
-	for i, cell := range cells {
-		row[i] = csvCell(cell)
+// WriteCSV writes rows whose cells stay text in a spreadsheet.
+func WriteCSV(out io.Writer, rows ...[]string) error {
+	safe := make([][]string, len(rows))
+	for i, row := range rows {
+		for _, cell := range row {
+			safe[i] = append(safe[i], csvCell(cell))
+		}
 	}
-	return csv.NewWriter(out).WriteAll([][]string{row})
+	return csv.NewWriter(out).WriteAll(safe)
 }
 
 var (

@@ -177,10 +177,5 @@ func printCSV(out io.Writer, credentials []*v1alpha1.Credential, header bool, no
 			newest.Attribution, strings.Join(slices.Compact(findings), " "), newest.ID,
 		})
 	}
-	for _, row := range rows {
-		if err := cli.WriteCSVRow(out, row); err != nil {
-			return written(err)
-		}
-	}
-	return nil
+	return written(cli.WriteCSV(out, rows...))
 }

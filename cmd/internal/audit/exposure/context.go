@@ -3,8 +3,8 @@ package exposure
 import (
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -15,14 +15,13 @@ const maxValues = 20
 
 // A Context describes the subject's requests for one object. Its lists are sorted.
 type Context struct {
-	FirstTime    time.Time `json:"firstTime,omitzero"`
-	LastTime     time.Time `json:"lastTime,omitzero"`
-	Addresses    []string  `json:"addresses,omitempty"`
-	UserAgents   []string  `json:"userAgents,omitempty"`
-	Tokens       []string  `json:"tokens,omitempty"`       // that the requests were sent with
-	IssuedTokens []string  `json:"issuedTokens,omitempty"` // that they returned
-	ExecCommands []string  `json:"execCommands,omitempty"`
-	Truncated    bool      `json:"truncated,omitempty"` // a list has more values
+	audit.Extent
+	Addresses    []string `json:"addresses,omitempty"`
+	UserAgents   []string `json:"userAgents,omitempty"`
+	Tokens       []string `json:"tokens,omitempty"`       // that the requests were sent with
+	IssuedTokens []string `json:"issuedTokens,omitempty"` // that they returned
+	ExecCommands []string `json:"execCommands,omitempty"`
+	Truncated    bool     `json:"truncated,omitempty"` // a list has more values
 }
 
 func (c *Context) add(e *event.Event) {
@@ -31,7 +30,7 @@ func (c *Context) add(e *event.Event) {
 		command = append(command, cli.Quote(word))
 	}
 	c.merge(&Context{
-		FirstTime: e.RequestReceivedTimestamp, LastTime: e.RequestReceivedTimestamp,
+		Extent:    audit.Extent{First: e.RequestReceivedTimestamp, Last: e.RequestReceivedTimestamp},
 		Addresses: []string{attribution.Address(e)}, UserAgents: []string{e.UserAgent},
 		Tokens: []string{tokenOf(e)}, IssuedTokens: []string{e.Annotations[event.IssuedCredentialAnnotation]},
 		ExecCommands: []string{strings.Join(command, " ")},
@@ -42,12 +41,8 @@ func (c *Context) merge(other *Context) {
 	if other == nil {
 		return
 	}
-	if c.FirstTime.IsZero() || other.FirstTime.Before(c.FirstTime) {
-		c.FirstTime = other.FirstTime
-	}
-	if other.LastTime.After(c.LastTime) {
-		c.LastTime = other.LastTime
-	}
+	c.Include(other.First)
+	c.Include(other.Last)
 	c.Truncated = c.Truncated || other.Truncated
 	c.insert(&c.Addresses, other.Addresses)
 	c.insert(&c.UserAgents, other.UserAgents)

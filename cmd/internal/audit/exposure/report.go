@@ -68,7 +68,7 @@ func (r *Report) writeCSV(out io.Writer) error {
 		records = append(records, []string{
 			string(row.Action), string(row.Kind), row.Namespace, row.Name, row.Access, stamp(row.Time), string(row.State),
 			stamp(row.ChangedAt), row.ChangedBy, row.ID, row.Command, row.Reason, row.Release, list(row.Secrets),
-			stamp(row.FirstTime), stamp(row.LastTime), list(row.Addresses), list(row.UserAgents), list(row.Tokens), list(row.IssuedTokens), list(row.ExecCommands),
+			stamp(row.First), stamp(row.Last), list(row.Addresses), list(row.UserAgents), list(row.Tokens), list(row.IssuedTokens), list(row.ExecCommands),
 			row.SafeCommand, row.ChangedFor,
 		})
 	}
@@ -77,10 +77,5 @@ func (r *Report) writeCSV(out io.Writer) error {
 		copy(record, []string{"NotCovered", "", "", "", "", stamp(span.From), string(span.Cause), "", "", "", span.String()})
 		records = append(records, record)
 	}
-	for _, record := range records {
-		if err := cli.WriteCSVRow(out, record); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cli.WriteCSV(out, records...)
 }

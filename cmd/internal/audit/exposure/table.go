@@ -123,7 +123,7 @@ func (t table) cells(rows []Row) []string {
 	for _, agent := range r.UserAgents {
 		programs = append(programs, cli.Program(agent))
 	}
-	return append(cells, t.stamp(r.FirstTime), t.stamp(r.LastTime), t.some(words(r.Addresses)), t.some(slices.Compact(programs)),
+	return append(cells, t.stamp(r.First), t.stamp(r.Last), t.some(words(r.Addresses)), t.some(slices.Compact(programs)),
 		t.some(words(r.Tokens)), t.some(words(r.IssuedTokens)), printable.Escape(strings.Join(r.ExecCommands, "; ")))
 }
 

@@ -138,9 +138,11 @@ func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, han
 	if err != nil {
 		return audit.Coverage{}, err
 	}
-	var reads readPeriod
+	var reads audit.Extent // of any Secret, by anyone
 	found, err := s.Archive.RequestsBy(ctx, withOpenWatches(q.Start), q.Sender, func(e event.Event) {
-		reads.add(&e)
+		if audit.IsGetOrListOfSecrets(&e) {
+			reads.Include(e.RequestReceivedTimestamp)
+		}
 		handle(e)
 	})
 	if err != nil {
@@ -158,30 +160,14 @@ func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, han
 		return c, nil
 	}
 	before, after := noReads, noReads
-	before.Until, after.From = reads.first, reads.last
-	if reads.first.Sub(q.Start) > longestWithoutReads {
+	before.Until, after.From = reads.First, reads.Last
+	if reads.First.Sub(q.Start) > longestWithoutReads {
 		c.Exclude(before)
 	}
-	if cmp.Or(q.End, q.Now).Sub(reads.last) > longestWithoutReads {
+	if cmp.Or(q.End, q.Now).Sub(reads.Last) > longestWithoutReads {
 		c.Exclude(after)
 	}
 	c.Summary = fmt.Sprintf("Searched VictoriaLogs, which has reads from %s to %s. Signatures were not checked.",
-		cli.FormatTime(reads.first, q.Now.Location(), time.DateTime), cli.FormatTime(reads.last, q.Now.Location(), time.DateTime))
+		cli.FormatTime(reads.First, q.Now.Location(), time.DateTime), cli.FormatTime(reads.Last, q.Now.Location(), time.DateTime))
 	return c, nil
-}
-
-// A readPeriod spans the gets and lists of any Secret by anyone.
-type readPeriod struct{ first, last time.Time }
-
-func (p *readPeriod) add(e *event.Event) {
-	if !audit.IsGetOrListOfSecrets(e) {
-		return
-	}
-	at := e.RequestReceivedTimestamp
-	if p.first.IsZero() || at.Before(p.first) {
-		p.first = at
-	}
-	if at.After(p.last) {
-		p.last = at
-	}
 }

@@ -9,21 +9,11 @@ import (
 
 // clusterOf returns the cluster that a record of an export names, or "". Where names are unique only within a project or a
 // resource group, those come first, separated by slashes.
-func clusterOf(record []byte) string { return cluster(record, 2) }
+func clusterOf(record []byte) string { return cluster(record, 0) }
 
-// clusterAmong is clusterOf for a record whose members are known.
-func clusterAmong(members []member, record []byte) string {
-	for _, m := range members {
-		if id := clusterIn(record, m.name.raw, m.value, 2); id != "" {
-			return id
-		}
-	}
-	return ""
-}
-
-func cluster(object []byte, levels int) string {
+func cluster(object []byte, depth int) string {
 	for name, value := range jsonscan.Members(object) {
-		if id := clusterIn(object, string(name), value, levels); id != "" {
+		if id := clusterIn(object, string(name), value, depth); id != "" {
 			return id
 		}
 	}
@@ -31,7 +21,7 @@ func cluster(object []byte, levels int) string {
 }
 
 // clusterIn returns the cluster that one member of an object names, or "".
-func clusterIn(object []byte, name string, value []byte, levels int) (id string) {
+func clusterIn(object []byte, name string, value []byte, depth int) (id string) {
 	text := func() string { return string(jsonscan.AppendText(nil, value)) }
 	switch name {
 	case "cluster", "cluster_name", "k8s_cluster_name", "k8s.cluster.name", "kube_cluster_name", "orchestrator.cluster.name":
@@ -67,8 +57,8 @@ func clusterIn(object []byte, name string, value []byte, levels int) (id string)
 			}
 		}
 	case "resource", "labels", "stream", "fields", "orchestrator":
-		if levels > 0 {
-			id = cluster(value, levels-1)
+		if depth < 2 {
+			id = cluster(value, depth+1)
 		}
 	}
 	return id

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -24,14 +25,12 @@ const Hint = "Use the file that kube-apiserver's --audit-log-path names, or a JS
 // A Summary is what the logs held.
 type Summary struct {
 	Counts
-	Coverage coverage.Coverage
-	AKS      bool // a file holds AKS's diagnostic records
+	audit.Coverage
+	AKS bool // a file holds AKS's diagnostic records
 	// Clusters are those that the export names and --cluster selects, sorted.
 	Clusters []string
 	// Unidentified are the skipped files that show no sign of events, but are not known to be something else.
 	Unidentified []string
-	// Incomplete must be returned after the answer: a part of the input that matters was unreadable.
-	Incomplete error
 
 	files     int64
 	isDamaged bool // an input could not be read in full
@@ -67,7 +66,7 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	if err != nil {
 		return err
 	}
-	logs := &Summary{Coverage: Coverage(results, from, until, now)}
+	logs := &Summary{Coverage: audit.Coverage{Coverage: Coverage(results, from, until, now)}}
 	var failures []error
 	for _, r := range results {
 		if errors.Is(r.Err, errForgeable) {
@@ -85,7 +84,7 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	case len(failures) > 0:
 		logs.Incomplete = fmt.Errorf("the result may be incomplete:\n%w", errors.Join(failures...))
 	}
-	s.Logs = logs
+	s.Logs, logs.Summary = logs, logs.text(now.Location())
 	return logs.selectClusters(results, s)
 }
 

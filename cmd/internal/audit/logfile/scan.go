@@ -20,10 +20,10 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
@@ -60,8 +60,8 @@ type Counts struct {
 	Unreadable                int64  // lines or records
 	Relevant                  int64  // the unreadable ones that could have held a selected event
 	Cause                     string // of one of those
-	// First and Last are the earliest and latest event time. In a long log, times are sampled every 256 KiB.
-	First, Last time.Time
+	// Extent is that of the events. In a long log, times are sampled every 256 KiB.
+	audit.Extent
 }
 
 // Add adds other counts.
@@ -73,17 +73,8 @@ func (c *Counts) Add(other Counts) {
 	c.Unreadable += other.Unreadable
 	c.Relevant += other.Relevant
 	c.Cause = cmp.Or(c.Cause, other.Cause)
-	c.cover(other.First)
-	c.cover(other.Last)
-}
-
-func (c *Counts) cover(t time.Time) {
-	if !t.IsZero() && (c.First.IsZero() || t.Before(c.First)) {
-		c.First = t
-	}
-	if t.After(c.Last) {
-		c.Last = t
-	}
+	c.Include(other.First)
+	c.Include(other.Last)
 }
 
 // A Result is what one input held.

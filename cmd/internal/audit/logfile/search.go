@@ -97,7 +97,9 @@ func (s *search) object(object []byte, at origin) {
 		s.readings = append(s.readings, reading{origin: at, text: object})
 		return
 	}
-	at.cluster = cmp.Or(clusterAmong(members, object), at.cluster)
+	for _, m := range slices.Backward(members) {
+		at.cluster = cmp.Or(clusterIn(object, m.name.raw, m.value, 0), at.cluster)
+	}
 	columns := columnsAmong(members)
 	first := len(s.readings)
 	for _, m := range members {

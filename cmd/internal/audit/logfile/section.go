@@ -41,16 +41,11 @@ type section struct {
 
 	hasOriginals bool // among the readings
 
-	undelivered []clusterEvent
+	undelivered []audit.Request
 }
 
 // eventsPerDelivery spares the workers from competing for the scan's lock at every event.
 const eventsPerDelivery = 32
-
-type clusterEvent struct {
-	event   event.Event
-	cluster string
-}
 
 func newSection(s *scan, r *Result, first, last bool) *section {
 	c := &section{scan: s, filter: s.filter, result: r, first: first, last: last, clusters: map[string]bool{}}
@@ -373,7 +368,7 @@ func (c *section) wanted() bool {
 
 func (c *section) note(t time.Time) {
 	if c.wanted() {
-		c.cover(t)
+		c.Include(t)
 	}
 }
 
@@ -390,7 +385,7 @@ func (c *section) event(e event.Event) {
 		c.refused(errors.New("an event has no " + name))
 		return
 	}
-	c.cover(e.StageTimestamp)
+	c.Include(e.StageTimestamp)
 	if o := e.ObjectRef; o != nil && o.Resource == "secrets" && o.APIGroup == "" {
 		if c.SecretEvents = true; !c.SecretReads && audit.IsGetOrListOfSecrets(&e) { // some logs have only watches
 			c.SecretReads = true
@@ -403,7 +398,7 @@ func (c *section) event(e event.Event) {
 		e.Annotations = annotations
 	}
 	audit.MarkMetadataPatch(&e, c.text)
-	if c.undelivered = append(c.undelivered, clusterEvent{e, c.cluster}); len(c.undelivered) >= eventsPerDelivery {
+	if c.undelivered = append(c.undelivered, audit.Request{Event: e, Cluster: c.cluster}); len(c.undelivered) >= eventsPerDelivery {
 		c.deliver()
 	}
 }
@@ -412,7 +407,7 @@ func (c *section) deliver() {
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
 	for i := range c.undelivered {
-		c.scan.Event(c.undelivered[i].event, c.undelivered[i].cluster)
+		c.scan.Event(c.undelivered[i].Event, c.undelivered[i].Cluster)
 	}
 	c.undelivered = c.undelivered[:0]
 }

@@ -41,7 +41,7 @@ func (s *Source) Requests(ctx context.Context, q audit.RequestQuery, c audit.Col
 		return audit.Coverage{}, err
 	}
 	s.Logs.noteSecretPolicy(q.NeedsReads)
-	return s.coverage(q.Now), nil
+	return s.Logs.Coverage, nil
 }
 
 func selectionOf(q audit.RequestQuery) *Selection {
@@ -75,11 +75,7 @@ func (s *Source) Coverage(ctx context.Context, q change.Query, now time.Time) (a
 			return audit.Coverage{}, err
 		}
 	}
-	return s.coverage(now), nil
-}
-
-func (s *Source) coverage(now time.Time) audit.Coverage {
-	return audit.Coverage{Coverage: s.Logs.Coverage, Summary: s.Logs.text(now.Location()), Incomplete: s.Logs.Incomplete}
+	return s.Logs.Coverage, nil
 }
 
 func (s *Source) readAccountEvents(ctx context.Context, q change.Query, now time.Time) error {

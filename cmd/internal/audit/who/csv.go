@@ -17,7 +17,7 @@ func (s *Search) writeHeader() error {
 	if s.Output != "csv" {
 		return nil
 	}
-	return cli.WriteCSVRow(s.Out, changeColumns)
+	return cli.WriteCSV(s.Out, changeColumns)
 }
 
 func (a *answer) csvCells() []string {

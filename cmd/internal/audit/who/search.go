@@ -123,7 +123,7 @@ func (s *Search) show(c *Row) error {
 			a.Credential = c.Event.ObjectRef.Resource + "/" + c.Event.ObjectRef.Name
 		}
 		if s.Output == "csv" {
-			return cli.WriteCSVRow(s.Out, a.csvCells())
+			return cli.WriteCSV(s.Out, a.csvCells())
 		}
 		return printable.WriteJSON(s.Out, a, "")
 	}

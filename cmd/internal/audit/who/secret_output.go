@@ -78,7 +78,7 @@ func (s *Search) accessCells(r *AccessRow) []string {
 // writeAccessCSV uses WHO and THROUGH as the CSV of password changes does.
 func writeAccessCSV(out io.Writer, rows []AccessRow) error {
 	const layout = "2006-01-02T15:04:05.000Z"
-	err := cli.WriteCSVRow(out, []string{
+	err := cli.WriteCSV(out, []string{
 		"TIME", "FIRST", "COUNT", "NAMESPACE", "SECRET", "ACCESS", "VERB", "EFFECT", "WHO", "THROUGH", "PERSON", "ADDRESS", "AGENT", "TOKEN",
 		"CLUSTER", "MANY_ADDRESSES",
 	})
@@ -88,7 +88,7 @@ func writeAccessCSV(out io.Writer, rows []AccessRow) error {
 		if r.ActingAs != "" {
 			who, through = r.ActingAs, r.Who
 		}
-		err = cli.WriteCSVRow(out, []string{
+		err = cli.WriteCSV(out, []string{
 			r.Time.UTC().Format(layout), r.FirstTime.UTC().Format(layout), strconv.Itoa(r.Count), r.Namespace, r.Secret,
 			string(r.Access), r.Verb, string(r.Effect), who, through, r.Person, r.Address, r.UserAgent, r.Token, r.Cluster, strconv.FormatBool(r.ManyAddresses),
 		})
