@@ -47,13 +47,9 @@ func eachMember(a archive, file *os.File, read memberFunc) error {
 }
 
 func eachTarMember(source io.Reader, read memberFunc) error {
-	watched := &endWatcher{Reader: source}
-	archive := tar.NewReader(watched)
+	archive := tar.NewReader(io.MultiReader(source, unexpectedEnd{})) // at io.EOF, it accepts an archive that is cut between two files
 	for {
 		header, err := archive.Next()
-		if err == io.EOF && watched.ranOut { // package tar accepts an archive that is cut between two files
-			err = io.ErrUnexpectedEOF
-		}
 		if err == io.EOF {
 			_, err = io.Copy(padding{}, source) // this also verifies a checksum of the compression
 			return err
@@ -77,17 +73,9 @@ func eachTarMember(source io.Reader, read memberFunc) error {
 	}
 }
 
-// An endWatcher notes whether more was requested than its source has.
-type endWatcher struct {
-	io.Reader
-	ranOut bool
-}
+type unexpectedEnd struct{}
 
-func (w *endWatcher) Read(b []byte) (int, error) {
-	n, err := w.Reader.Read(b)
-	w.ranOut = w.ranOut || err == io.EOF && n < len(b)
-	return n, err
-}
+func (unexpectedEnd) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
 // padding accepts only zeroes.
 type padding struct{}
