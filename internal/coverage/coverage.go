@@ -60,31 +60,31 @@ type Coverage struct {
 	Missing []Span    `json:"missing"` // ordered by start
 }
 
-// Exclude records the part of a span that lies in the range, once.
-func (c *Coverage) Exclude(span Span) {
-	coveredFromItsEnd := span.Cause == Retention || span.Cause == BeforeArchive
-	if !span.overlaps(c.From, c.Until) || coveredFromItsEnd && !c.From.IsZero() && span.Until.Equal(c.From) ||
-		!c.Until.IsZero() && span.From.Equal(c.Until) {
-		return
-	}
-	if span.From.Before(c.From) {
-		span.From = c.From
-	}
-	if !c.Until.IsZero() && (span.Until.IsZero() || span.Until.After(c.Until)) {
-		span.Until = c.Until
-	}
-	if !slices.Contains(c.Missing, span) {
-		c.Missing = append(c.Missing, span)
-		slices.SortStableFunc(c.Missing, func(a, b Span) int { return a.From.Compare(b.From) })
+// Exclude records the part of each span that lies in the range, once.
+func (c *Coverage) Exclude(spans ...Span) {
+	for _, span := range spans {
+		coveredFromItsEnd := span.Cause == Retention || span.Cause == BeforeArchive
+		if !span.overlaps(c.From, c.Until) || coveredFromItsEnd && !c.From.IsZero() && span.Until.Equal(c.From) ||
+			!c.Until.IsZero() && span.From.Equal(c.Until) {
+			continue
+		}
+		if span.From.Before(c.From) {
+			span.From = c.From
+		}
+		if !c.Until.IsZero() && (span.Until.IsZero() || span.Until.After(c.Until)) {
+			span.Until = c.Until
+		}
+		if !slices.Contains(c.Missing, span) {
+			c.Missing = append(c.Missing, span)
+			slices.SortStableFunc(c.Missing, func(a, b Span) int { return a.From.Compare(b.From) })
+		}
 	}
 }
 
 // Within returns the coverage of a part of the range.
 func (c *Coverage) Within(from, until time.Time) Coverage {
 	part := Coverage{From: from, Until: until}
-	for _, span := range c.Missing {
-		part.Exclude(span)
-	}
+	part.Exclude(c.Missing...)
 	return part
 }
 

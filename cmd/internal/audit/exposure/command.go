@@ -32,9 +32,9 @@ type Search struct {
 	output           string
 	exitCode, strict bool
 	ownUsers         []string
-	incomplete       error        // a log file is damaged
-	watermark        time.Time    // where the answer of an archive ends
-	readSkippedLines func() error // nil unless the search skipped the lines without the subject's name
+	incomplete       error           // a log file is damaged
+	watermark        time.Time       // where the answer of an archive ends
+	rereadable       *logfile.Source // nil unless the search skipped the lines without the subject's name
 }
 
 const (
@@ -121,8 +121,8 @@ func (s *Search) finishReport() error {
 		s.Own = attribution.Components(s.ownUsers)
 	}
 	mayBeTypo := s.User != "" && !s.scope.hasSubject || s.lacksNamespace()
-	if mayBeTypo && s.readSkippedLines != nil { // they have other names and namespaces
-		if err := s.readSkippedLines(); err != nil {
+	if mayBeTypo && s.rereadable != nil { // the skipped lines have other names and namespaces
+		if _, err := s.rereadable.Requests(s.command.Context(), audit.RequestQuery{Now: s.Now}, s.Collector); err != nil {
 			return err
 		}
 	}
@@ -135,9 +135,9 @@ func (s *Search) finishReport() error {
 	}
 	switch {
 	case !s.identity.found && s.Token != "":
-		s.exclude(audit.NotChecked("passwords that were minted with this token are unknown", errors.New("no request with it was found, so its user is unknown")))
+		s.Coverage.Exclude(audit.NotChecked("passwords that were minted with this token are unknown", errors.New("no request with it was found, so its user is unknown")))
 	case !s.identity.found:
-		s.exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "no request or history has the name " + printable.Word(s.User), Remedy: s.identity.advice()})
+		s.Coverage.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "no request or history has the name " + printable.Word(s.User), Remedy: s.identity.advice()})
 	case s.hasReads && !slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == Pod }):
 		s.Notes = append(s.Notes, "Found no exec, attach or pod creation, which the audit policy may omit.")
 	}

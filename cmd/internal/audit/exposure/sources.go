@@ -42,7 +42,7 @@ func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
 	if err != nil {
 		return err
 	}
-	s.exclude(covered.Missing...)
+	s.Coverage.Exclude(covered.Missing...)
 	if covered.Summary != "" {
 		s.Notes = append(s.Notes, covered.Summary)
 	}
@@ -53,7 +53,7 @@ func (s *Search) readRequests(ctx context.Context, source audit.Source) error {
 		}
 		query.Sender = text
 		covered, err := source.Requests(ctx, query, s.Collector)
-		s.exclude(covered.Missing...)
+		s.Coverage.Exclude(covered.Missing...)
 		s.incomplete = cmp.Or(s.incomplete, covered.Incomplete)
 		return err
 	})
@@ -78,19 +78,15 @@ func (s *Search) readLogs(ctx context.Context) error {
 			}
 		},
 	}
-	if !canReadAgain(s.Logs) {
+	if canReadAgain(s.Logs) {
+		s.rereadable = files
+	} else {
 		s.tokens.deferred = &audit.Spool[event.Event]{}
 	}
 	if err := s.readRequests(ctx, files); err != nil {
 		return err
 	}
 	s.scope.logEnd, s.scope.skipped = files.Logs.Last, files.Logs.Unidentified
-	if s.tokens.deferred == nil {
-		s.readSkippedLines = func() error {
-			_, err := files.Requests(ctx, audit.RequestQuery{Now: s.Now}, s.Collector)
-			return err
-		}
-	}
 	if clusters := files.Logs.Clusters; len(clusters) > 1 { // a write in one would seem to replace a value in another
 		return fmt.Errorf("the logs are of several clusters (%s); select one with --cluster", strings.Join(clusters, ", "))
 	}
@@ -105,14 +101,14 @@ func (s *Search) readCluster(ctx context.Context, cluster audit.Cluster) error {
 		logErr = s.readArchive(ctx, cluster)
 	}
 	if logErr != nil {
-		s.exclude(audit.NotChecked("reads of Secrets are unknown", logErr))
+		s.Coverage.Exclude(audit.NotChecked("reads of Secrets are unknown", logErr))
 	}
 	// The view is read last, so that it has every mint that the log has.
 	viewErr := s.readView(ctx, cluster)
 	if viewErr != nil && logErr != nil {
 		return fmt.Errorf("no source is available.\nCredential view: %w\nAudit log: %w", viewErr, logErr)
 	} else if viewErr != nil {
-		s.exclude(audit.NotChecked("cannot read the Credential view, so passwords that the log lacks are unknown", viewErr))
+		s.Coverage.Exclude(audit.NotChecked("cannot read the Credential view, so passwords that the log lacks are unknown", viewErr))
 	}
 	return cmp.Or(ctx.Err(), cluster.Validate())
 }
@@ -123,7 +119,7 @@ func (s *Search) readArchive(ctx context.Context, cluster audit.Cluster) error {
 		return err
 	}
 	if err := cluster.ReadSeals(ctx); err != nil {
-		s.exclude(audit.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps are unknown", err))
+		s.Coverage.Exclude(audit.NotChecked("cannot read the mintlog-seals ConfigMap, so gaps are unknown", err))
 	}
 	return s.readRequests(ctx, archive)
 }
@@ -138,13 +134,13 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 		return err
 	}
 	if len(omitted) > 0 {
-		s.exclude(audit.NotChecked("the Credential view omits some namespaces", errors.New(strings.Join(omitted, "; "))))
+		s.Coverage.Exclude(audit.NotChecked("the Credential view omits some namespaces", errors.New(strings.Join(omitted, "; "))))
 	}
 	for _, a := range accounts {
 		s.noteNames(a)
 		s.scope.namespaces[a.Namespace] = true
 		if h := a.Entries; len(h) > 0 && s.awaitsName(h[0]) {
-			s.exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
+			s.Coverage.Exclude(coverage.Span{Cause: coverage.Behind, From: h[0].At, Detail: "the mint of " + a.Name + " is not attributed yet", Remedy: "Try again."})
 		}
 	}
 	s.scope.unlisted = view.CheckServed(ctx, s.Namespace)
@@ -172,12 +168,5 @@ func (s *Search) noteNames(a *audit.Account) {
 		} else if !s.aliases[actor.User] && !s.aliases[actor.ActingAs] {
 			s.identity.compare(s.subject, actor.User, actor.ActingAs)
 		}
-	}
-}
-
-// exclude records what a source cannot speak for.
-func (s *Search) exclude(spans ...coverage.Span) {
-	for _, span := range spans {
-		s.Coverage.Exclude(span)
 	}
 }

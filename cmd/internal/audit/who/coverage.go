@@ -108,9 +108,7 @@ func (s *Search) await(ctx context.Context, q change.Query) {
 // coverageOf returns all that is known about the coverage of a range.
 func (s *Search) coverageOf(from, until time.Time) coverage.Coverage {
 	c := s.coverage.Within(from, until)
-	for _, span := range s.unchecked {
-		c.Exclude(span)
-	}
+	c.Exclude(s.unchecked...)
 	if from.After(s.Now) {
 		c.Exclude(coverage.Span{Cause: coverage.NotChecked, Detail: "the period has not begun", Remedy: "Check --since."})
 	}
