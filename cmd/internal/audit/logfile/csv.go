@@ -35,11 +35,9 @@ type dialect struct {
 	delimiter rune
 	isQuoted  bool // as RFC 4180 says; otherwise a quote is a character like any other
 	columns   []string
-	start     int  // offset of the first row
-	endsInCR  bool // lines have no line feed
-	// holdsLines is true once a row has had an original line, which a store may have cut before it shows what it is about.
-	holdsLines bool
-	buffer     bufio.Reader // spares each row an allocation
+	start     int          // offset of the first row
+	endsInCR  bool         // lines have no line feed
+	buffer    bufio.Reader // spares each row an allocation
 }
 
 // detectTable finds the header among the first lines, after any title. It returns nil if head is not a table.
@@ -255,13 +253,13 @@ func (c *section) readTable(source io.Reader) error {
 
 var verbMember = jsonscan.NewSet(jsonscan.Word{Text: `"verb"`})
 
-func (d *dialect) isIntact(row []byte) bool {
+func (c *section) isIntactRow(row []byte) bool {
 	const shortestEvent = 64
 	isOneLine := bytes.IndexByte(row, '\n') == len(row)-1
-	if d.holdsLines {
+	if c.holdsLines {
 		return isOneLine && verbMember.Contains(row)
 	}
-	return isOneLine && len(row) > shortestEvent && bytes.Count(row, []byte{byte(d.delimiter)}) >= len(d.columns)-1
+	return isOneLine && len(row) > shortestEvent && bytes.Count(row, []byte{byte(c.result.table.delimiter)}) >= len(c.result.table.columns)-1
 }
 
 // fromWindows1252 decodes only the bytes that are not UTF-8, so that such a byte in a request body does not alter a name.
@@ -294,6 +292,6 @@ func (c *section) row(row []byte) error {
 		defer func(before bool) { signs.hasBrokenRow = before }(signs.hasBrokenRow)
 	}
 	c.records.record(namedRow(table.columns, func(to []byte, i int) []byte { return appendQuoted(to, cells[i]) }), origin{depth: 1})
-	table.holdsLines = table.holdsLines || c.hasOriginals && verbMember.Contains(row)
+	c.holdsLines = c.holdsLines || c.hasOriginals && verbMember.Contains(row)
 	return nil
 }

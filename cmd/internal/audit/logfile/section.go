@@ -40,6 +40,7 @@ type section struct {
 	clusters map[string]bool // that its records have named
 
 	hasOriginals bool // among the readings
+	holdsLines   bool // a row of a table has had an original line, which a store may cut before it shows what it is about
 
 	undelivered []audit.Request
 }
@@ -236,16 +237,19 @@ func (c *section) isIntactRecord(record []byte) bool {
 	case Text:
 		return !hasColor(record) && wrapsIntact(Text, record) // a color code can split a word
 	case Table:
-		return c.result.table.isIntact(record)
+		return c.isIntactRow(record)
 	}
 	return false
 }
 
 // narrowedOut applies Selection.Also, once the events of other Secrets have shown what the audit policy records.
 func (c *section) narrowedOut(text []byte) bool {
-	hasQuotedVerbs := !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
-	return c.also != nil && c.scan.secretReads.Load() && !c.also.Contains(text) && (hasQuotedVerbs || !c.hasBareWord(text)) &&
-		(!c.AlsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp")))
+	if c.also == nil || !c.scan.secretReads.Load() || c.also.Contains(text) {
+		return false
+	}
+	hasQuotedVerbs := c.holdsLines || !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
+	mayHaveLostWord := c.AlsoAfterVerb && (bytes.Count(text, []byte("auditID")) != 1 || !bytes.Contains(text, []byte("stageTimestamp")))
+	return !mayHaveLostWord && (hasQuotedVerbs || !c.hasBareWord(text))
 }
 
 func (c *section) line(line []byte, offset int64, timed bool) {
