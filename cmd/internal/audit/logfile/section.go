@@ -33,6 +33,7 @@ type section struct {
 	first, last bool    // of its file
 	extractor   ingest.Extractor
 	records     *recordReader
+	lineNumber  int64 // of the record that is being read, not counting the lines that thin removed
 	noLineBreak bool
 
 	text     []byte          // of the event that is being decoded
@@ -153,7 +154,7 @@ func (c *section) timed(start, end int64) bool {
 func (c *section) finish(err error) {
 	c.extractor.Finish()
 	c.deliver()
-	c.Lines, c.Events = c.Lines+c.extractor.Lines, c.extractor.Events
+	c.Lines, c.Events = c.Lines+c.lineNumber, c.extractor.Events
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
 	r := c.result
@@ -177,7 +178,7 @@ func (c *section) readLines(source io.Reader) (err error) {
 		scanner.MaxLine = envelope.MaxRecord
 	}
 	scanner.Oversized = func(offset, length int64, _ bool) {
-		c.extractor.Lines++
+		c.lineNumber++
 		c.problem(ingest.Problem{Offset: offset, Lost: int(length - 1), Reason: ingest.Oversized, Detail: envelope.ErrTooLarge.Error(), Relevant: true})
 	}
 	for err == nil {
@@ -202,9 +203,7 @@ func (c *section) block(block []byte, offset int64) {
 		line, rest, _ := bytes.Cut(block, []byte("\n"))
 		end := offset + int64(len(line))
 		timed := len(rest) == 0 || c.timed(offset, end)
-		if !timed && c.skipRecord(bytes.TrimSuffix(line, []byte("\r"))) {
-			c.extractor.Lines++
-		} else {
+		if c.lineNumber++; timed || !c.skipRecord(bytes.TrimSuffix(line, []byte("\r"))) {
 			c.line(line, offset, timed)
 		}
 		block, offset = rest, end+1
@@ -255,7 +254,6 @@ func (c *section) narrowedOut(text []byte) bool {
 func (c *section) line(line []byte, offset int64, timed bool) {
 	format := c.result.Shape.Format
 	if format == Structure && startsContainer(bytes.TrimSpace(line)) && jsonscan.IsOneValue(line) {
-		c.extractor.Lines++
 		c.records.record(bytes.TrimSpace(line), origin{})
 		return
 	}
@@ -266,16 +264,12 @@ func (c *section) line(line []byte, offset int64, timed bool) {
 		if isOtherField && !bytes.HasPrefix(line, []byte(insightsField+"@")) { // those with @ are the store's own
 			c.records.hasUnquotedFields = true
 		}
-		if c.extractor.Lines++; isOtherField || c.records.line(line) {
+		if isOtherField || c.records.line(line) {
 			return
 		}
-		c.extractor.Lines--
 	}
 	if timed || len(c.clusters) > 0 {
 		c.enter(clusterOf(line))
-	}
-	if len(line) == 0 {
-		c.extractor.Lines++
 	}
 	if c.extractor.Block(line, offset); timed && envelope.StartsEvent(line) {
 		c.note(envelope.EventTime(line))
@@ -297,7 +291,6 @@ func (c *section) found(r *reading) {
 	case r.form != damaged:
 		c.extractor.Record(envelope.Record{Text: r.text})
 	case envelope.StartsEvent(r.text) && r.place == "": // a line of a log, in which the next event can follow a crash
-		c.extractor.Lines--
 		c.extractor.Block(r.text, 0)
 	case c.isHarmless(r.text[envelope.PrefixLength(r.text):]):
 		c.extractor.Events++
@@ -322,18 +315,18 @@ func (c *section) readStream(source io.Reader, read func(*jsonscan.Window) error
 		if errors.Is(err, envelope.ErrTooLarge) {
 			p.Reason = ingest.Oversized
 		}
-		c.extractor.Lines = in.Lines() + 1
+		c.lineNumber = in.Lines() + 1
 		in.Discard(math.MaxInt)
 		p.Lost = int(in.Offset() - p.Offset)
 		c.problem(p)
 	}
-	c.Bytes, c.extractor.Lines = in.Offset(), max(c.extractor.Lines, in.Lines(), 1)
+	c.Bytes, c.lineNumber = in.Offset(), max(c.lineNumber, in.Lines(), 1)
 	return unlessEOF(in.Err)
 }
 
 func (c *section) readStructure(in *jsonscan.Window) error {
 	c.records.found = func(r *reading) {
-		c.extractor.Lines = in.Lines() + 1
+		c.lineNumber = in.Lines() + 1
 		c.found(r)
 	}
 	return c.records.stream(in)
@@ -354,7 +347,7 @@ func (c *section) readDocuments(in *jsonscan.Window) error {
 func (c *section) skipConsumed(in *jsonscan.Window) bool {
 	const longestTrailer = 16 << 10 // after the last record
 	start, mayBeLast := c.Bytes, !in.Has(longestTrailer)
-	c.Bytes, c.extractor.Lines = in.Offset()+int64(len(in.Consumed())), in.Lines()+1
+	c.Bytes, c.lineNumber = in.Offset()+int64(len(in.Consumed())), in.Lines()+1
 	return !mayBeLast && !c.timed(start, c.Bytes) && c.skipRecord(in.Consumed())
 }
 
@@ -434,5 +427,5 @@ func (c *section) problem(p ingest.Problem) {
 	}
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()
-	c.scan.Problem(c.extractor.Lines, p)
+	c.scan.Problem(c.lineNumber, p)
 }
