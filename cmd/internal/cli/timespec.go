@@ -24,7 +24,7 @@ func parseWithWarning(text string, now time.Time) (at time.Time, warning string,
 	if ago, ok := parseAgo(text); ok {
 		return now.Add(-ago), "", nil
 	}
-	if at, ok := parseUnix(text); ok {
+	if at, ok := ParseUnix(text); ok {
 		return at, "", nil
 	}
 	text = strings.ToUpper(text)
@@ -50,7 +50,7 @@ var (
 	timeOfDay    = regexp.MustCompile(`(?i)^\s*\d{1,2}(:\d\d|\s*[ap]m)`)
 	hasClock     = regexp.MustCompile(`\d(:|T)\d|\d ?[AP]M`)
 	durationTerm = regexp.MustCompile(`^(\d*\.?\d+) ?([a-zµ]+) ?`)
-	unixTime     = regexp.MustCompile(`^@?(\d{10})(?:\.(\d{1,9})|(\d{3}|\d{6}|\d{9}))?$`)
+	unixTime     = regexp.MustCompile(`^@?(\d{10})(\d{3}|\d{6}|\d{9})?(?:\.(\d*))?$`)
 	zoneOffset   = regexp.MustCompile(` ?(?:UTC|GMT)?([+-])([01]?\d)(?::?([0-5]\d))?(?: [A-Z]{3,5})?( \d{4})?$`)
 	zoneName     = regexp.MustCompile(`(\d|\d ?[AP]M) ?(Z|[A-Z]{3,5})( \d{4})?$`)
 	weekday      = regexp.MustCompile(`^(MON|TUE|WED|THU|FRI|SAT|SUN)[A-Z]*,? `)
@@ -95,8 +95,8 @@ func parseAgo(text string) (time.Duration, bool) {
 	}
 }
 
-// parseUnix reads seconds, milliseconds, microseconds or nanoseconds since 1970.
-func parseUnix(text string) (time.Time, bool) {
+// ParseUnix reads seconds, milliseconds, microseconds or nanoseconds since 1970.
+func ParseUnix(text string) (time.Time, bool) {
 	match := unixTime.FindStringSubmatch(text)
 	if match == nil {
 		return time.Time{}, false

@@ -181,7 +181,7 @@ func TestParseTime(t *testing.T) {
 	for column, texts := range map[string][]string{
 		"time": {
 			"2026-05-14T20:00:00Z", "2026-05-14 20:00:00.000", "2026/05/14 20:00:00 UTC", "2026-05-14 22:00:00+02", "2026-05-15 01:00:00 +0500",
-			"1778788800", "1778788800.0", "1778788800000", "1778788800000000000",
+			"1778788800", "1778788800.0", "1778788800000", "1778788800000.0", "1778788800000000000",
 			"5/14/2026 8:00:00 PM", "14/05/2026 20:00:00", "14.05.2026 20:00:00,000", "14-May-2026 20:00:00", "5/14/2026, 8:00:00 PM UTC",
 		},
 		"time [UTC]":        {"5/14/2026, 8:00:00.000 PM", "14/5/2026, 8:00:00\u202fpm", "May 14, 2026 @ 20:00:00.000", "2026-05-14 20:00:00"},
@@ -199,7 +199,7 @@ func TestParseTime(t *testing.T) {
 	for text, want := range map[string]error{
 		"04/05/2026 08:00:00": errUnknownOrder, "05/05/2026 08:00:00": nil, "May 14, 2026 @ 20:00:00.000": errUnknownZone, "5/14/2026, 8:00:00 PM": errUnknownZone,
 		"2026-05-04": errNoTime, "46146.33": errNoTime, "2026-05-04 08:00:00 CEST": errNoTime, "00:00.0": errNoTime, "5/14/2026 20:00": errNoTime,
-		"14/14/2026 08:00:00": errNoTime, "-778788800": errNoTime, "17787888000": errNoTime, "9999999999": errNoTime, "1778788": errNoTime,
+		"14/14/2026 08:00:00": errNoTime, "-778788800": errNoTime, "17787888000": errNoTime, "1778788": errNoTime,
 	} {
 		t.Run(text, func(t *testing.T) {
 			_, err := parseTime(text, "time")

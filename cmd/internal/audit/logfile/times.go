@@ -5,9 +5,10 @@ package logfile
 import (
 	"errors"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mintlog/mintlog/cmd/internal/cli"
 )
 
 var (
@@ -28,9 +29,12 @@ func parseTime(text, column string) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339, text); err == nil {
 		return t.UTC(), nil
 	}
+	if t, ok := cli.ParseUnix(text); ok {
+		return t.UTC(), nil
+	}
 	parts := dateAndClock.FindStringSubmatch(strings.ReplaceAll(strings.ToUpper(text), "\u202f", " ")) // browsers put it before AM
 	if parts == nil {
-		return parseUnixTime(text)
+		return time.Time{}, errNoTime
 	}
 	zone, columnZone := parts[4], strings.TrimSpace(zoneSuffix.FindString(column))
 	dates, clocks := timeReadings(parts[1], dateLayouts), timeReadings(parts[3]+strings.TrimSuffix(zone, "UTC"), clockLayouts)
@@ -54,15 +58,4 @@ func timeReadings(text string, layouts []string) (readings []time.Time) {
 		}
 	}
 	return readings
-}
-
-func parseUnixTime(text string) (time.Time, error) {
-	const secondsLength, nanosecondsLength = 10, 19
-	whole, fraction, _ := strings.Cut(text, ".")
-	isUnit := len(whole) >= secondsLength && len(whole) <= nanosecondsLength && (len(whole)-secondsLength)%3 == 0
-	nanoseconds, err := strconv.ParseInt((whole + fraction + strings.Repeat("0", nanosecondsLength))[:nanosecondsLength], 10, 64)
-	if !isIndex(whole+fraction) || !isUnit || err != nil {
-		return time.Time{}, errNoTime
-	}
-	return time.Unix(0, nanoseconds).UTC(), nil
 }
