@@ -28,7 +28,8 @@ func IsSecretRequest(e *event.Event) bool {
 	return o != nil && o.Resource == "secrets" && o.APIGroup == "" && o.Subresource == ""
 }
 
-func isRead(verb string) bool { return verb == "get" || verb == "list" || verb == "watch" }
+// IsRead reports whether a verb only reads.
+func IsRead(verb string) bool { return verb == "get" || verb == "list" || verb == "watch" }
 
 // IsPattern reports whether a name has the wildcard *.
 func IsPattern(name string) bool { return strings.Contains(name, "*") }
@@ -47,9 +48,9 @@ func Parameters(e *event.Event) url.Values {
 func Classify(e *event.Event, effect attribution.Effect) Access {
 	named := e.ObjectRef.Name != ""
 	switch {
-	case isRead(e.Verb) && named:
+	case IsRead(e.Verb) && named:
 		return Read
-	case isRead(e.Verb), QuotesSecret(e):
+	case IsRead(e.Verb), QuotesSecret(e):
 		return PossibleRead
 	case effect == attribution.EffectDryRun && (e.Verb == "patch" || e.Verb == "update"):
 		return Read
@@ -70,7 +71,7 @@ func QuotesSecret(e *event.Event) bool {
 
 // EffectOf returns the effect that one event shows by itself.
 func EffectOf(e event.Event) attribution.Effect {
-	if isRead(e.Verb) {
+	if IsRead(e.Verb) {
 		e.RequestURI = "" // a read ignores dryRun
 	}
 	if e.Stage == match.ResponseStarted { // an open watch has its status already

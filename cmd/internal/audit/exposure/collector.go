@@ -188,7 +188,7 @@ func accessName(verb string, access audit.Access) string {
 func (c *Collector) addSecretRequest(e *event.Event, s sight) {
 	access, key := audit.AccessOf(e), secretsOf(e)
 	s.access, s.secret = accessName(e.Verb, access), strings.Clone(e.ObjectRef.Name)
-	readsRelease := key.kind == helmRelease && key.name != "" && isRead(e)
+	readsRelease := key.kind == helmRelease && key.name != "" && audit.IsRead(e.Verb)
 	switch {
 	case access == "":
 	case access == audit.Read, access == audit.Write && s.access == "wrote", readsRelease:

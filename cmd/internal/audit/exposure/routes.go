@@ -21,15 +21,13 @@ func resourceOf(o *event.ObjectRef) string {
 	return strings.TrimSuffix(o.Resource+"."+o.APIGroup, ".")
 }
 
-func isRead(e *event.Event) bool { return e.Verb == "get" || e.Verb == "list" || e.Verb == "watch" }
-
 // isConnection takes an unknown subresource for a connection, because a WebSocket has the verb get.
 func isConnection(e *event.Event) bool {
 	subresource := e.ObjectRef.Subresource
 	if slices.Contains([]string{"exec", "attach", "portforward", "proxy"}, subresource) {
 		return true
 	}
-	return isRead(e) && !slices.Contains([]string{"", "status", "scale", "log", "ephemeralcontainers"}, subresource)
+	return audit.IsRead(e.Verb) && !slices.Contains([]string{"", "status", "scale", "log", "ephemeralcontainers"}, subresource)
 }
 
 // wasRefused does not use Outcome, which takes the 101 of a connection for a refusal if a shipper has dropped the decision.
@@ -51,7 +49,7 @@ func isHarmless(e *event.Event) bool {
 	switch resource := resourceOf(o); {
 	case resource == "secrets", resource == tenantSecrets, isConnection(e):
 		return false
-	case isRead(e), e.DryRun() && o.Subresource == "": // a subresource can ignore dryRun, as serviceaccounts/token does
+	case audit.IsRead(e.Verb), e.DryRun() && o.Subresource == "": // a subresource can ignore dryRun, as serviceaccounts/token does
 		return true
 	case isReview(o):
 		return true

@@ -383,11 +383,10 @@ func (c *section) event(e event.Event) {
 		return
 	}
 	c.Include(e.StageTimestamp)
-	if o := e.ObjectRef; o != nil && o.Resource == "secrets" && o.APIGroup == "" {
-		if c.SecretEvents = true; !c.SecretReads && audit.IsGetOrListOfSecrets(&e) { // some logs have only watches
-			c.SecretReads = true
-			c.scan.secretReads.Store(true)
-		}
+	c.SecretEvents = c.SecretEvents || audit.IsSecretRequest(&e)
+	if !c.SecretReads && audit.IsGetOrListOfSecrets(&e) { // some logs have only watches
+		c.SecretReads = true
+		c.scan.secretReads.Store(true)
 	}
 	if strings.HasPrefix(e.Verb, "delete") && hasDryRunOption(jsonscan.Get(c.text, "requestObject")) {
 		annotations := map[string]string{event.DryRunAnnotation: "true"}
