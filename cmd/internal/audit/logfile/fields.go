@@ -34,9 +34,10 @@ type fields struct {
 	err error // the first value that could not be read
 }
 
-// structuredPaths are the objects of an event or an entry that hold needed values. Nothing else is entered.
+// structuredPaths are the objects, or lists of objects, of an event or an entry that hold needed values. Nothing else is entered.
 var structuredPaths = strings.Fields(`user userextra impersonateduser impersonateduserextra objectref responsestatus responsestatusdetails
-	annotations http operation labels protopayload protopayloadauthenticationinfo protopayloadrequestmetadata protopayloadstatus`)
+	annotations http operation labels protopayload protopayloadauthenticationinfo protopayloadauthorizationinfo
+	protopayloadrequestmetadata protopayloadstatus`)
 
 // fieldsOf returns the members whose folded name has the prefix.
 func fieldsOf(members []member, prefix string, names nameCache) *fields {
@@ -58,6 +59,11 @@ func (f *fields) add(next field, names nameCache) {
 	object := parsed(next.value)
 	if bytes.HasPrefix(object, []byte("{")) && !jsontext.Value(object).IsValid(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) {
 		f.fail("the field %s is not valid JSON", next.path)
+	}
+	for element := range jsonscan.Elements(object) {
+		if isObject(element) {
+			f.add(field{next.path, next.key, element}, names)
+		}
 	}
 	for raw, value := range jsonscan.Members(object) {
 		if name := names.get(raw); name.folded != "" {

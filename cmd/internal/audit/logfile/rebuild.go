@@ -230,7 +230,7 @@ func (f *fields) rebuildEntry() (text []byte, err error) {
 	id, at, resource := f.word("operationid", "insertid"), f.time("timestamp"), f.word("protopayloadresourcename")
 	code := f.number("protopayloadstatuscode")
 	decision := f.word("labels" + fold(event.DecisionAnnotation))
-	if f.checkDecision(decision); decision == "" && f.wasGranted() {
+	if f.checkDecision(decision); decision == "" && slices.ContainsFunc(f.all, isGrant) {
 		decision = "allow"
 	}
 	const unauthenticated = 16
@@ -257,20 +257,7 @@ func (f *fields) rebuildEntry() (text []byte, err error) {
 	return text, err
 }
 
-func (f *fields) wasGranted() bool {
-	for _, candidate := range f.all {
-		rest, ok := strings.CutPrefix(candidate.path, "protopayloadauthorizationinfo")
-		if ok && strings.HasSuffix(rest, "granted") && strings.EqualFold(unquote(candidate.value), "true") {
-			return true
-		}
-		if !ok || rest != "" {
-			continue
-		}
-		for check := range jsonscan.Elements(parsed(candidate.value)) {
-			if jsonscan.Text(check, "granted", "Granted", "GRANTED") == "true" {
-				return true
-			}
-		}
-	}
-	return false
+func isGrant(f field) bool {
+	isCheck := strings.HasPrefix(f.path, "protopayloadauthorizationinfo") && strings.HasSuffix(f.path, "granted")
+	return isCheck && strings.EqualFold(unquote(f.value), "true")
 }
