@@ -136,8 +136,9 @@ func (r *Result) unread() (cause, remedy string) {
 
 // Format names the input's shape, compression and encoding.
 func (r *Result) Format() string {
+	const shownPlaces = 3
 	shape := r.Shape.String()
-	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.eventPlaces[:min(len(r.eventPlaces), 3)])), " and ")); r.Shape.Format {
+	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.eventPlaces[:min(len(r.eventPlaces), shownPlaces)])), " and ")); r.Shape.Format {
 	case Structure:
 		shape = "events found by structure at " + places
 	case Table:
