@@ -21,9 +21,9 @@ type AccessQuery struct {
 	Verbs           []string  // empty is any
 	Denied          bool      // refused requests instead of the others
 	Sender          func(*event.Event) bool
-	EveryAddress    bool   // keep a row for each address, up to MaxExtraAddresses
-	MaxRows         int    // bounds the distinct requests; 0 is unbounded
-	Large           func() // is called once there are more than manyRows of them; it may be nil
+	EveryAddress    bool                          // keep a row for each address, up to MaxExtraAddresses
+	MaxRows         int                           // bounds the distinct requests; 0 is unbounded
+	Warn            func(format string, a ...any) // prints each message once
 }
 
 // An AccessRow is one request, or repeats of one request by the same user from the same address and program. Its details are
@@ -104,9 +104,8 @@ func (c *Collector) Add(request *audit.Request) {
 	if r.Cluster = request.Cluster; audit.IsPattern(q.Name) {
 		r.Secret = secretOf(e)
 	}
-	if c.rows.add(r); len(c.rows.addresses) > manyRows && q.Large != nil {
-		q.Large()
-		q.Large = nil
+	if c.rows.add(r); q.MaxRows == 0 && len(c.rows.addresses) == manyRows+1 {
+		q.Warn("The answer has more than %d rows, and each takes about 2 KiB of memory. Narrow the search, or set a limit with --max-rows.", manyRows)
 	}
 }
 

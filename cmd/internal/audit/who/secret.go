@@ -21,12 +21,7 @@ func (s *Search) answerSecret(ctx context.Context, q change.Query) error {
 		return err
 	}
 	query := AccessQuery{Namespace: s.Namespace, Name: s.Secret, Start: q.Start, End: q.End, Verbs: verbs, Denied: s.Denied, Sender: s.wantsSender}
-	query.EveryAddress, query.MaxRows = s.Output != "table", s.MaxRows
-	if s.MaxRows == 0 {
-		query.Large = func() {
-			s.Warn("The answer has more than %d rows, and each takes about 2 KiB of memory. Narrow the search, or set a limit with --max-rows.", manyRows)
-		}
-	}
+	query.EveryAddress, query.MaxRows, query.Warn = s.Output != "table", s.MaxRows, s.Warn
 	collector := NewCollector(query)
 	wantsReads := len(verbs) == 0 || slices.Contains(verbs, "get") || slices.Contains(verbs, "list")
 	s.await(ctx, q)
