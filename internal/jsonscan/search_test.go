@@ -68,3 +68,13 @@ func FuzzIndex(f *testing.F) {
 	f.Add([]byte("a line without any of the words in it\n" + `{"name":"a.account"}`))
 	f.Fuzz(compare)
 }
+
+func TestIndexWithSpareCapacity(t *testing.T) {
+	for at := range 2 * stride {
+		b := bytes.Repeat([]byte("x"), 4*stride)
+		copy(b[at:], `"secrets"`)
+		for length := range b {
+			compare(t, b[:length])
+		}
+	}
+}

@@ -53,3 +53,29 @@ func TestMintMatching(t *testing.T) {
 		})
 	}
 }
+
+func TestAccountSecretReads(t *testing.T) {
+	stored := time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		account audit.Account
+		after   time.Duration // the current password was stored
+		want    []any
+	}{
+		"a hash":                             {audit.Account{Hashed: true}, time.Hour, nil},
+		"plaintext":                          {audit.Account{Plaintext: true}, time.Hour, []any{Rotate, Current}},
+		"plaintext, within the clocks' skew": {audit.Account{Plaintext: true}, -ledger.ClockSkew / 2, []any{Rotate, Current}},
+		"replaced plaintext":                 {audit.Account{Plaintext: true}, -time.Hour, nil},
+		"replaced, but not applied":          {audit.Account{Plaintext: true, NotApplied: true}, -time.Hour, []any{Rotate, NotApplied}},
+		"a webhook's format":                 {audit.Account{}, time.Hour, []any{Check, FormatUnknown}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			read := auditlog.Write(auditlog.Mint(stored, 0), c.after, "jane", "get")
+			key, _ := credentialOf(secretsOf(&read))
+			p := password{Collector: NewCollector(Subject{User: "jane"}, time.Time{}, time.Time{}), key: key, account: &c.account}
+			p.Add(&audit.Request{Event: read})
+			var got []any
+			p.addReads(stored, func(action Action, _ string, _ time.Time, state State) { got = append(got, action, state) })
+			assert.Equal(t, c.want, got)
+		})
+	}
+}

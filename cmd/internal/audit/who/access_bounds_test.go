@@ -74,3 +74,22 @@ func TestRepeatsOfManyPeopleAreBounded(t *testing.T) {
 	}
 	require.Equal(t, 2*maxUnfolded+2, total)
 }
+
+func TestAddressOverflow(t *testing.T) {
+	c := newMergingCollector(AccessQuery{Namespace: "shop", Name: "db", EveryAddress: true})
+	c.rows.extra = MaxExtraAddresses - 1
+	const addresses = maxAutomatedAddresses + 4
+	for n := range 2 * addresses {
+		e := request(n, "system:serviceaccount:ops:job", "get", "db", "")
+		e.SourceIPs = []string{fmt.Sprint("10.0.0.", n%addresses)}
+		c.Add(e)
+	}
+	rows, err := c.Rows(0)
+	require.NoError(t, err)
+	require.True(t, c.AddressesOmitted())
+	require.Len(t, rows, maxAutomatedAddresses+2)
+	require.Equal(t, []any{true, 2 * 3}, []any{rows[0].ManyAddresses, rows[0].Count})
+	for _, r := range rows[1:] {
+		require.Equal(t, []any{false, 2}, []any{r.ManyAddresses, r.Count})
+	}
+}

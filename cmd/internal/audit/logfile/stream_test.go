@@ -1,0 +1,134 @@
+package logfile
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
+)
+
+// podReads returns lines that a search for Secrets can skip, one second apart.
+func podReads(count int) (lines []string) {
+	for n := range count {
+		e := auditlog.Write(auditlog.Mint(start, n), time.Duration(n)*time.Second, "jane", "get")
+		e.RequestURI, e.ObjectRef.Resource = "/api/v1/namespaces/shop/pods/web", "pods"
+		lines = append(lines, auditlog.Line(e, ""))
+	}
+	return lines
+}
+
+// A streamedExport has one record on each line after its header.
+type streamedExport struct {
+	header, trailer string
+	record          func(line string) string
+}
+
+var streamedExports = map[string]streamedExport{
+	"table": {"time,message\n", ",\n,\n", func(line string) string { return csvOf([][]string{{"1", line}}, ',') }},
+	"cloudwatch": {"{\"events\":[\n", `{"logStreamName":"authenticator-1","message":"a"}]}` + "\n", func(line string) string {
+		return fmt.Sprintf(`{"logStreamName":"kube-apiserver-audit-1","message":%q},`+"\n", line)
+	}},
+	"structure": {"{\"hits\":[\n", "{}]}\n", func(line string) string { return `{"_source":` + line + "},\n" }},
+}
+
+func (e streamedExport) withoutTrailer(lines []string) string {
+	var text strings.Builder
+	text.WriteString(e.header)
+	for _, line := range lines {
+		text.WriteString(e.record(line))
+	}
+	return text.String()
+}
+
+// TestStreamEnd holds that the last event ends the log, although it could be skipped and other records follow it.
+func TestStreamEnd(t *testing.T) {
+	lines := podReads(3000)
+	for format, export := range streamedExports {
+		text := export.withoutTrailer(lines) + export.trailer
+		for encoding, saved := range map[string]string{"plain": text, "gzip": auditlog.Gzip(text)} {
+			t.Run(format+", "+encoding, func(t *testing.T) {
+				r, _ := scanText(t, saved)
+				require.Equal(t, format, r.Shape.Format.String())
+				assert.False(t, r.isDamaged())
+				assert.Equal(t, envelope.EventTime([]byte(lines[len(lines)-1])), r.Last)
+				assert.Equal(t, []int{len(text), strings.Count(text, "\n"), len(lines)}, []int{int(r.Bytes), int(r.Lines), int(r.Events)})
+			})
+		}
+		t.Run(format+", gzip without its checksum", func(t *testing.T) {
+			compressed := auditlog.Gzip(text)
+			r, _ := scanText(t, compressed[:len(compressed)-8])
+			assert.ErrorContains(t, r.Err, "damaged gzip")
+			assert.Zero(t, r.Unreadable)
+			assert.EqualValues(t, len(lines), r.Events)
+		})
+	}
+}
+
+// TestStreamDamage holds that check names where the reading stopped, and how much it lost.
+func TestStreamDamage(t *testing.T) {
+	lines := podReads(200) // the format is decided before the damage
+	for format, export := range streamedExports {
+		for _, reason := range []string{ingest.Malformed, ingest.Oversized} {
+			t.Run(format+", "+reason, func(t *testing.T) {
+				intact, rest := export.withoutTrailer(lines), "}\"\"\n"+export.record(forged())+export.trailer
+				if reason == ingest.Oversized {
+					need.Time(t)
+					rest = `"` + strings.Repeat("x", envelope.MaxRecord+1<<20)
+				}
+				var problems [][]any
+				r, events := scanInput(t, Stdin, Options{Stdin: strings.NewReader(intact + rest), Problem: func(line int64, p ingest.Problem) {
+					problems = append(problems, []any{int(line), int(p.Offset), p.Lost, p.Reason})
+				}})
+				assert.Equal(t, [][]any{{len(lines) + 2, len(intact), len(rest), reason}}, problems)
+				assert.EqualValues(t, 1, r.Relevant)
+				assert.EqualValues(t, len(intact+rest), r.Bytes)
+				assert.Empty(t, events)
+			})
+		}
+	}
+}
+
+// TestPageTokens holds that only the last page's token leaves an export incomplete, whichever reader takes it.
+func TestPageTokens(t *testing.T) {
+	lines, path := podReads(20), filepath.Join(t.TempDir(), "export")
+	for list, format := range map[string]envelope.Format{"events": envelope.CloudWatch, "hits": Structure} {
+		t.Run(format.String(), func(t *testing.T) {
+			for seed := range uint64(40) {
+				random := rand.New(rand.NewPCG(seed, 1))
+				token := []string{"continuationToken", "nextToken"}[random.IntN(2)] // sorted before or after the list
+				isPartial, pages := random.IntN(2) == 0, 1+random.IntN(4)
+				var text []byte
+				for number := range pages {
+					records := []any{}
+					for _, line := range lines[5*number:][:max(random.IntN(5), 1-number)] {
+						records = append(records, map[string]string{"logStreamName": "kube-apiserver-audit-1", "message": line})
+					}
+					page := map[string]any{list: records}
+					if isPartial || number < pages-1 {
+						page[token] = fmt.Sprint("page-", number)
+					}
+					indented, err := json.MarshalIndent(page, "", "  ")
+					require.NoError(t, err)
+					text = append(append(text, indented...), '\n')
+				}
+				require.NoError(t, os.WriteFile(path, text, 0o600))
+				r, _ := scanInput(t, path, Options{sectionSize: 1 + random.Int64N(8000)})
+				require.Equal(t, format, r.Shape.Format, "seed %d", seed)
+				cause, _ := r.unread()
+				require.Equal(t, isPartial, cause != "", "seed %d: %s", seed, cause)
+			}
+		})
+	}
+}
