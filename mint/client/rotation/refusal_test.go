@@ -146,3 +146,16 @@ func TestRefusalCheck(t *testing.T) {
 		})
 	}
 }
+
+// The refusal of an older password would confirm a revoke that has not happened.
+func TestSavedPasswordOfARevoke(t *testing.T) {
+	for savedID, want := range map[string]string{"previous": "saved", "older": ""} {
+		t.Run(savedID, func(t *testing.T) {
+			seen := &observation{secret: &corev1.Secret{}, rollback: rollback{RevokingID: savedID, Revoking: []byte("saved")}}
+			seen.Target.Previous.ID = "previous"
+			s := &switcher{known: map[passwordKey]string{}}
+			s.rememberPasswords(seen)
+			assert.Equal(t, want, s.known[keyOf(seen.Target.Previous)])
+		})
+	}
+}
