@@ -15,10 +15,10 @@ import (
 
 // A Selection says which events are wanted. nil selects all.
 type Selection struct {
-	// Words spare decoding: an event is selected only if its text has one of them. They are ignored if one is shorter
-	// than six characters, or has one that JSON can escape.
+	// Words spare decoding: an event is selected only if its text has one of them. They are ignored if one has a
+	// character that JSON can escape.
 	Words []string
-	// Name is one more such word, of any length and in any letter case.
+	// Name is one more such word, in any letter case.
 	Name string
 	// Also is a second such list. Events without any of these words may still be passed on.
 	Also []string
@@ -32,6 +32,7 @@ type Selection struct {
 type filter struct {
 	Selection
 	words, also *jsonscan.Set
+	bareAlso    *jsonscan.Set // without quotes, for records whose values are not JSON strings
 }
 
 // searchable allows the quotes, as they are or escaped, that delimit a short word.
@@ -41,12 +42,11 @@ func newFilter(s *Selection) *filter {
 	if s == nil {
 		return &filter{Selection: Selection{Match: ingest.AllEvents.Matches}}
 	}
-	return &filter{*s, newSet(s.Words, s.Name), newSet(s.Also, "")}
-}
-
-// hasBareWord looks for the words of Selection.Also in a record that does not have them as JSON strings.
-func (f *filter) hasBareWord(text []byte) bool {
-	return slices.ContainsFunc(f.Also, func(word string) bool { return bytes.Contains(text, []byte(strings.Trim(word, `"\`))) })
+	var bareAlso []string
+	for _, word := range s.Also {
+		bareAlso = append(bareAlso, strings.Trim(word, `"\`))
+	}
+	return &filter{*s, newSet(s.Words, s.Name), newSet(s.Also, ""), newSet(bareAlso, "")}
 }
 
 func newSet(texts []string, name string) *jsonscan.Set {
@@ -55,10 +55,10 @@ func newSet(texts []string, name string) *jsonscan.Set {
 		words = append(words, jsonscan.Word{Text: name, Rare: max(len(name)-jsonscan.Shortest, 0), AnyCase: true})
 	}
 	for _, text := range texts {
-		if len(text) < jsonscan.Shortest || !searchable.MatchString(text) {
+		if !searchable.MatchString(text) {
 			return nil
 		}
-		words = append(words, jsonscan.Word{Text: text, Rare: len(text) - jsonscan.Shortest})
+		words = append(words, jsonscan.Word{Text: text, Rare: max(len(text)-jsonscan.Shortest, 0), AnyCase: len(text) < jsonscan.Shortest})
 	}
 	if words == nil {
 		return nil

@@ -243,12 +243,14 @@ func (c *section) isIntactRecord(record []byte) bool {
 
 // narrowedOut applies Selection.Also, once the events of other Secrets have shown what the audit policy records.
 func (c *section) narrowedOut(text []byte) bool {
-	if c.also == nil || !c.scan.secretReads.Load() || c.also.Contains(text) {
+	also := c.also
+	if c.result.isReadByRecord() || c.result.Shape.Format == envelope.GKE {
+		also = c.bareAlso
+	}
+	if also == nil || !c.scan.secretReads.Load() || also.Contains(text) {
 		return false
 	}
-	hasQuotedVerbs := c.holdsLines || !c.result.isReadByRecord() && c.result.Shape.Format != envelope.GKE
-	mayHaveLostWord := c.AlsoAfterVerb && (bytes.Count(text, []byte("auditID")) != 1 || !bytes.Contains(text, []byte("stageTimestamp")))
-	return !mayHaveLostWord && (hasQuotedVerbs || !c.hasBareWord(text))
+	return !c.AlsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp"))
 }
 
 func (c *section) line(line []byte, offset int64, timed bool) {

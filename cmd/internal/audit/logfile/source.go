@@ -62,9 +62,6 @@ func selectionOf(q audit.RequestQuery) *Selection {
 // secretWords returns texts of which every request that concerns a Secret has one: a part of the name, or a verb that needs none.
 func secretWords(secret string) []string {
 	name := slices.MaxFunc(strings.Split(secret, "*"), func(a, b string) int { return len(a) - len(b) })
-	if !audit.IsPattern(secret) && len(name) < 6 {
-		name = `"` + name
-	}
 	return []string{name, `"list"`, `"list\`, `"watch`, `"create`, "deletecollection"}
 }
 
