@@ -74,9 +74,7 @@ func TestWindowDiscard(t *testing.T) {
 			in.Discard(n)
 			assert.EqualValues(t, end, in.Offset())
 			assert.EqualValues(t, strings.Count(text[:end], "\n"), in.Lines())
-			assert.True(t, in.Has(len(text)-end))
-			assert.False(t, in.Has(len(text)-end+1))
-			assert.Equal(t, text[end:], string(in.Unread()))
+			assert.Equal(t, end < len(text), in.HasMore())
 		})
 	}
 }

@@ -50,18 +50,14 @@ func (w *Window) Release() { w.start = w.at }
 
 // Discard drops the consumed text and up to n more bytes.
 func (w *Window) Discard(n int) {
-	for w.Release(); n > 0 && w.Has(1); w.Release() {
+	for w.Release(); n > 0 && w.HasMore(); w.Release() {
 		part := min(n, len(w.Unread()))
 		w.at, n = w.at+part, n-part
 	}
 }
 
-// Has reads until n bytes are unread, and reports whether there are that many.
-func (w *Window) Has(n int) bool {
-	for len(w.Unread()) < n && w.Fill() {
-	}
-	return len(w.Unread()) >= n
-}
+// HasMore reports whether any text follows the consumed text.
+func (w *Window) HasMore() bool { return w.at < len(w.Buffer) || w.Fill() }
 
 // Begin drops the consumed text and any whitespace, and returns the next byte.
 func (w *Window) Begin() byte {
@@ -72,7 +68,7 @@ func (w *Window) Begin() byte {
 
 // Peek returns the next byte that is not whitespace, or 0 at the end.
 func (w *Window) Peek() byte {
-	for ; w.at < len(w.Buffer) || w.Fill(); w.at++ {
+	for ; w.HasMore(); w.at++ {
 		if c := w.Buffer[w.at]; !IsSpace(c) {
 			return c
 		}

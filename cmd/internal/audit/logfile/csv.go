@@ -231,7 +231,7 @@ func (c *section) readTable(source io.Reader) error {
 		source = lineFeeds{source}
 	}
 	return c.readStream(source, func(in *jsonscan.Window) error {
-		for in.Discard(table.start); in.Has(1); in.Release() {
+		for in.Discard(table.start); in.HasMore(); in.Release() {
 			length := table.rowLength(in.Unread())
 			for length == 0 && in.Fill() {
 				length = table.rowLength(in.Unread())
@@ -240,10 +240,7 @@ func (c *section) readTable(source io.Reader) error {
 				return envelope.ErrTooLarge
 			}
 			in.Consume(cmp.Or(length, len(in.Unread()))) // the last row may have no line break
-			if c.skipConsumed(in) {
-				continue
-			}
-			if err := c.row(in.Consumed()); err != nil {
+			if err := c.readConsumed(in); err != nil {
 				return err
 			}
 		}

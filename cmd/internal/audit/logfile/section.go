@@ -33,7 +33,8 @@ type section struct {
 	first, last bool    // of its file
 	extractor   ingest.Extractor
 	records     *recordReader
-	lineNumber  int64 // of the record that is being read, not counting the lines that thin removed
+	lineNumber  int64  // of the record that is being read, not counting the lines that thin removed
+	lastSkipped []byte // of the records of a stream
 	noLineBreak bool
 
 	text     []byte          // of the event that is being decoded
@@ -312,7 +313,12 @@ func (c *section) refused(err error) {
 // record from a client's text.
 func (c *section) readStream(source io.Reader, read func(*jsonscan.Window) error) error {
 	in := newWindow(source)
-	if err := read(in); err != nil && err != in.Err {
+	err := read(in)
+	if c.lastSkipped != nil { // its time may end the log
+		c.extractor.Events--
+		err = cmp.Or(err, c.decode(envelope.Record{Text: c.lastSkipped}))
+	}
+	if err != nil && err != in.Err {
 		p := ingest.Problem{Offset: in.Offset(), Reason: ingest.Malformed, Detail: err.Error() + "; the rest of the input was not read", Relevant: true}
 		if errors.Is(err, envelope.ErrTooLarge) {
 			p.Reason = ingest.Oversized
@@ -327,7 +333,7 @@ func (c *section) readStream(source io.Reader, read func(*jsonscan.Window) error
 }
 
 func (c *section) readStructure(in *jsonscan.Window) error {
-	c.records.found = func(r *reading) {
+	c.records.found = func(r *reading) { // the record reader knows no lines
 		c.lineNumber = in.Lines() + 1
 		c.found(r)
 	}
@@ -336,21 +342,31 @@ func (c *section) readStructure(in *jsonscan.Window) error {
 
 func (c *section) readDocuments(in *jsonscan.Window) error {
 	splitter := jsonscan.Splitter{In: in, BeginPage: func() { c.records.hasToken = false }, EndPage: c.records.page, Record: func(int) error {
-		if c.records.rows++; !c.skipConsumed(in) {
-			c.enter(clusterOf(in.Consumed()))
-			c.extractor.Record(envelope.Record{Text: in.Consumed(), Offset: in.Offset()})
-		}
-		return nil
+		c.records.rows++
+		return c.readConsumed(in)
 	}}
 	return splitter.Split()
 }
 
-// skipConsumed is skipRecord for the consumed text of a stream. It keeps samples, and the last records, whose times end the log.
-func (c *section) skipConsumed(in *jsonscan.Window) bool {
-	const longestTrailer = 16 << 10 // after the last record
-	start, mayBeLast := c.Bytes, !in.Has(longestTrailer)
-	c.Bytes, c.lineNumber = in.Offset()+int64(len(in.Consumed())), in.Lines()+1
-	return !mayBeLast && !c.timed(start, c.Bytes) && c.skipRecord(in.Consumed())
+// readConsumed decodes or skips the row or document that a window has consumed.
+func (c *section) readConsumed(in *jsonscan.Window) error {
+	record, previousEnd := envelope.Record{Text: in.Consumed(), Offset: in.Offset()}, c.Bytes
+	c.Bytes = record.Offset + int64(len(record.Text))
+	c.lineNumber = in.Lines() + 1
+	if c.timed(previousEnd, c.Bytes) || !c.skipRecord(record.Text) {
+		return c.decode(record)
+	}
+	c.lastSkipped = append(c.lastSkipped[:0], record.Text...)
+	return nil
+}
+
+func (c *section) decode(record envelope.Record) error {
+	if c.result.Shape.Format == Table {
+		return c.row(record.Text)
+	}
+	c.enter(clusterOf(record.Text))
+	c.extractor.Record(record)
+	return nil
 }
 
 // enter sets the cluster of the events that follow.

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,8 +14,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/ingest"
 	"github.com/mintlog/mintlog/ingest/envelope"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/need"
 )
@@ -36,8 +39,8 @@ type streamedExport struct {
 }
 
 var streamedExports = map[string]streamedExport{
-	"table": {"time,message\n", ",\n,\n", func(line string) string { return csvOf([][]string{{"1", line}}, ',') }},
-	"cloudwatch": {"{\"events\":[\n", `{"logStreamName":"authenticator-1","message":"a"}]}` + "\n", func(line string) string {
+	"table": {"time,message\n", strings.Repeat(",\n", 20_000), func(line string) string { return csvOf([][]string{{"1", line}}, ',') }},
+	"cloudwatch": {"{\"events\":[\n", `{"logStreamName":"authenticator-1","message":"a"}]}` + "\n" + strings.Repeat("{\"events\":[]}\n", 3000), func(line string) string {
 		return fmt.Sprintf(`{"logStreamName":"kube-apiserver-audit-1","message":%q},`+"\n", line)
 	}},
 	"structure": {"{\"hits\":[\n", "{}]}\n", func(line string) string { return `{"_source":` + line + "},\n" }},
@@ -131,4 +134,47 @@ func TestPageTokens(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestNarrowedSearch holds that a request for the Secret is found or reported, whatever the length of its name.
+func TestNarrowedSearch(t *testing.T) {
+	request := func(name string) string {
+		e := auditlog.Write(auditlog.Mint(start, 0), 0, "jane", "get")
+		e.ObjectRef.Name, e.RequestURI = name, "/api/v1/namespaces/shop/secrets/"+name
+		return auditlog.Line(e, "")
+	}
+	search := func(t *testing.T, name, text string) (r *Result, matches int) {
+		results, err := Scan(t.Context(), []Input{{Path: Stdin}}, Options{
+			Stdin: strings.NewReader(text), Selection: selectionOf(audit.RequestQuery{Secret: name}),
+			Event: func(e event.Event, _ string) {
+				if e.ObjectRef.Name == name || e.Verb == "list" {
+					matches++
+				}
+			},
+		})
+		require.NoError(t, err)
+		return results[0], matches
+	}
+	others := append([]string{request("other")}, podReads(2000)...) // nothing is skipped in the head
+	for _, name := range []string{"z", "smtp", "redis", "orders"} {
+		for _, format := range []string{"table", "cloudwatch"} {
+			t.Run(name+", "+format, func(t *testing.T) {
+				cut, _, _ := strings.Cut(request(name), `"objectRef"`)
+				export := streamedExports[format]
+				r, matches := search(t, name, export.withoutTrailer(slices.Concat(others, []string{request(name), cut}, others[:100]))+export.trailer)
+				assert.Equal(t, 1, matches)
+				assert.EqualValues(t, 1, r.Relevant, "the event that names the Secret only in its URI")
+			})
+		}
+	}
+	t.Run("a row of fields among rows of lines", func(t *testing.T) {
+		fields := carrierRows(`"verb"`)
+		fields[1][2] = "list"
+		rows := [][]string{append(fields[0], "message")}
+		for _, line := range others {
+			rows = append(rows, append(make([]string, len(fields[0])), line))
+		}
+		_, matches := search(t, "orders", csvOf(slices.Insert(rows, len(rows)-100, append(fields[1], "")), ','))
+		assert.Equal(t, 1, matches)
+	})
 }
