@@ -20,7 +20,7 @@ func cluster(object []byte, depth int) string {
 	return ""
 }
 
-// clusterIn returns the cluster that one member of an object names, or "".
+// clusterIn returns the cluster that one member of an object names, or "". depth is that of the object in its record.
 func clusterIn(object []byte, name string, value []byte, depth int) (id string) {
 	text := func() string { return string(jsonscan.AppendText(nil, value)) }
 	switch name {
@@ -57,7 +57,8 @@ func clusterIn(object []byte, name string, value []byte, depth int) (id string) 
 			}
 		}
 	case "resource", "labels", "stream", "fields", "orchestrator":
-		if depth < 2 {
+		const deepestLabel = 2 // as in resource.labels.cluster_name
+		if depth < deepestLabel {
 			id = cluster(value, depth+1)
 		}
 	}

@@ -55,9 +55,9 @@ func extend(periods []period, next period) []period {
 	return periods
 }
 
-// Coverage returns what the files cannot speak for between two times. Without from, the range is the period of the files;
+// coverageOf returns what the files cannot speak for between two times. Without from, the range is the period of the files;
 // otherwise a zero until means now.
-func Coverage(results []*Result, from, until, now time.Time) coverage.Coverage {
+func coverageOf(results []*Result, from, until, now time.Time) coverage.Coverage {
 	var c coverage.Coverage
 	var files []*Result
 	for _, r := range results {

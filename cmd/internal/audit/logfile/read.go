@@ -66,7 +66,7 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	if err != nil {
 		return err
 	}
-	logs := &Summary{Coverage: audit.Coverage{Coverage: Coverage(results, from, until, now)}}
+	logs := &Summary{Coverage: audit.Coverage{Coverage: coverageOf(results, from, until, now)}}
 	var failures []error
 	for _, r := range results {
 		if errors.Is(r.Err, errForgeable) {
@@ -84,7 +84,8 @@ func (s *Source) read(ctx context.Context, from, until, now time.Time, selection
 	case len(failures) > 0:
 		logs.Incomplete = fmt.Errorf("the result may be incomplete:\n%w", errors.Join(failures...))
 	}
-	s.Logs, logs.Summary = logs, logs.text(now.Location())
+	logs.Summary = logs.text(now.Location())
+	s.Logs = logs
 	return logs.selectClusters(results, s)
 }
 

@@ -138,7 +138,8 @@ func (r *Result) unread() (cause, remedy string) {
 func (r *Result) Format() string {
 	const shownPlaces = 3
 	shape := r.Shape.String()
-	switch places := printable.Escape(strings.Join(slices.Sorted(slices.Values(r.eventPlaces[:min(len(r.eventPlaces), shownPlaces)])), " and ")); r.Shape.Format {
+	shown := slices.Sorted(slices.Values(r.eventPlaces[:min(len(r.eventPlaces), shownPlaces)]))
+	switch places := printable.Escape(strings.Join(shown, " and ")); r.Shape.Format {
 	case Structure:
 		shape = "events found by structure at " + places
 	case Table:

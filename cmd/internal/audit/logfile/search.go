@@ -97,7 +97,7 @@ func (s *search) object(object []byte, at origin) {
 		s.readings = append(s.readings, reading{origin: at, text: object})
 		return
 	}
-	for _, m := range slices.Backward(members) {
+	for _, m := range slices.Backward(members) { // the first that names a cluster wins
 		at.cluster = cmp.Or(clusterIn(object, m.name.raw, m.value, 0), at.cluster)
 	}
 	columns := columnsAmong(members)

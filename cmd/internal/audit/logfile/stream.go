@@ -81,10 +81,13 @@ func (r *recordReader) longObject(in *jsonscan.Window, at origin) ([]byte, error
 		if err != nil {
 			value, err = r.longMember(in, closed(object), name, at)
 		}
+		if err != nil {
+			return err
+		}
 		if object = append(append(append(appendQuoted(object, name.raw), ':'), value...), ','); len(object) > envelope.MaxRecord {
 			return envelope.ErrTooLarge
 		}
-		return err
+		return nil
 	})
 	return closed(object), err
 }

@@ -104,7 +104,7 @@ func (c *Collector) Add(request *audit.Request) {
 	if r.Cluster = request.Cluster; audit.IsPattern(q.Name) {
 		r.Secret = secretOf(e)
 	}
-	if c.rows.add(r); q.MaxRows == 0 && len(c.rows.addresses) == manyRows+1 {
+	if c.rows.add(r); q.MaxRows == 0 && len(c.rows.addresses) > manyRows {
 		q.Warn("The answer has more than %d rows, and each takes about 2 KiB of memory. Narrow the search, or set a limit with --max-rows.", manyRows)
 	}
 }
