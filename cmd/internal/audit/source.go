@@ -42,6 +42,14 @@ type RequestQuery struct {
 	NeedsReads bool
 }
 
+// MoveBound moves the start or end of a range, unless it is open.
+func MoveBound(bound time.Time, by time.Duration) time.Time {
+	if bound.IsZero() {
+		return bound
+	}
+	return bound.Add(by)
+}
+
 // A Collector builds an answer from requests.
 type Collector interface {
 	// Observe sees each event, at any stage and with duplicates, and reports whether Add is to get its request. Merging

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// longestWatch is how long kube-apiserver keeps a watch open by default.
+	// longestWatch is how long kube-apiserver keeps a watch open by default. One that began before a range can reach into it.
 	longestWatch = time.Hour
 	// longestWithoutReads is how long a cluster that logs reads of Secrets may log none.
 	longestWithoutReads = time.Hour
@@ -58,10 +58,7 @@ func (s *Source) Await(ctx context.Context, at time.Time) { s.Record.Probing.Awa
 
 // survey collects all that the coverage of any question rests on. It must come before the query for events.
 func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (known coverage.Archive, err error) {
-	from := q.Start
-	if !from.IsZero() {
-		from = from.Add(-attribution.CommitAfter)
-	}
+	from := audit.MoveBound(q.Start, -attribution.CommitAfter)
 	if known, err = s.Record.Coverage(ctx, s.Archive, from, now, s.Deadline); err != nil {
 		return known, err
 	}
@@ -95,20 +92,12 @@ func (s *Source) Requests(ctx context.Context, q audit.RequestQuery, c audit.Col
 	return covered, errors.Join(err, merger.Flush())
 }
 
-// withOpenWatches moves the start of a range back: a watch that began earlier may still have been open.
-func withOpenWatches(start time.Time) time.Time {
-	if start.IsZero() {
-		return start
-	}
-	return start.Add(-longestWatch)
-}
-
 func (s *Source) requestsForSecret(ctx context.Context, q audit.RequestQuery, handle func(event.Event)) (audit.Coverage, error) {
 	known, err := s.survey(ctx, archive.Query{Start: q.Start, End: q.End, Namespace: q.Namespace}, q.Now)
 	if err != nil {
 		return audit.Coverage{}, err
 	}
-	found, err := s.Archive.SecretRequests(ctx, archive.Query{Start: withOpenWatches(q.Start), End: q.End, Namespace: q.Namespace}, q.Secret, handle)
+	found, err := s.Archive.SecretRequests(ctx, archive.Query{Start: audit.MoveBound(q.Start, -longestWatch), End: q.End, Namespace: q.Namespace}, q.Secret, handle)
 	if err != nil {
 		return audit.Coverage{}, err
 	}
@@ -139,7 +128,7 @@ func (s *Source) requestsOfSender(ctx context.Context, q audit.RequestQuery, han
 		return audit.Coverage{}, err
 	}
 	var reads audit.Extent // of any Secret, by anyone
-	found, err := s.Archive.RequestsBy(ctx, withOpenWatches(q.Start), q.Sender, func(e event.Event) {
+	found, err := s.Archive.RequestsBy(ctx, audit.MoveBound(q.Start, -longestWatch), q.Sender, func(e event.Event) {
 		if audit.IsGetOrListOfSecrets(&e) {
 			reads.Include(e.RequestReceivedTimestamp)
 		}

@@ -225,9 +225,7 @@ func (c *Checker) release(after time.Time) error {
 	for ; len(c.entries) > 0 && c.entries[0].At.After(after); c.entries = c.entries[1:] {
 		c.addIfMissing(c.entries[0].account, c.entries[0].Entry)
 	}
-	if !after.IsZero() {
-		after = after.Add(attribution.CommitAfter)
-	}
+	after = audit.MoveBound(after, attribution.CommitAfter)
 	for len(c.rows) > 0 && (after.IsZero() || c.rows[0].at().After(after)) {
 		r := c.rows[0]
 		c.rows = c.rows[1:]

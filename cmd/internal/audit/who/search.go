@@ -64,12 +64,7 @@ func (s *Search) eachChange(ctx context.Context, q change.Query, handle func(*Ro
 	check := CheckOptions{Start: q.Start, End: q.End, Coverage: &s.coverage.Coverage, Newest: s.coverage.Newest, Watermark: s.coverage.End, Now: s.Now, Deadline: s.Deadline}
 	if s.accounts.lookup != nil {
 		check.Listed, check.Lookup, check.Credential = s.accounts.listed, s.accounts.lookup, s.Credential
-		if !q.Start.IsZero() {
-			q.Start = q.Start.Add(-Margin)
-		}
-		if !q.End.IsZero() {
-			q.End = q.End.Add(Margin)
-		}
+		q.Start, q.End = audit.MoveBound(q.Start, -Margin), audit.MoveBound(q.End, Margin)
 	}
 	var known *change.Index
 	checker := NewChecker(check, func(c *Row) error {
