@@ -26,7 +26,7 @@ import (
 func podReads(count int) (lines []string) {
 	for n := range count {
 		e := auditlog.Write(auditlog.Mint(start, n), time.Duration(n)*time.Second, "jane", "get")
-		e.RequestURI, e.ObjectRef.Resource = "/api/v1/namespaces/shop/pods/web", "pods"
+		e.RequestURI, e.ObjectRef.Resource, e.UserAgent = "/api/v1/namespaces/shop/pods/web", "pods", "kubectl"
 		lines = append(lines, auditlog.Line(e, ""))
 	}
 	return lines
@@ -177,4 +177,19 @@ func TestNarrowedSearch(t *testing.T) {
 		_, matches := search(t, "orders", csvOf(slices.Insert(rows, len(rows)-100, append(fields[1], "")), ','))
 		assert.Equal(t, 1, matches)
 	})
+}
+
+// TestTextPageTokens holds that a skipped line continues a token of the AWS CLI's text output.
+func TestTextPageTokens(t *testing.T) {
+	var page []string
+	for _, line := range podReads(2000) {
+		page = append(page, "EVENTS\t1\t2\tkube-apiserver-audit-1\t"+line+"\t3\n")
+	}
+	for name, next := range map[string]string{"continued": page[0], "not continued": ""} {
+		t.Run(name, func(t *testing.T) {
+			r, _ := scanText(t, strings.Join(page, "")+"NEXTTOKEN\ta\n"+next+"\n")
+			require.Equal(t, Text, r.Shape.Format)
+			assert.Equal(t, next == "", r.paging.hasToken)
+		})
+	}
 }
