@@ -8,8 +8,6 @@ import (
 	"github.com/mintlog/mintlog/internal/jsonscan"
 )
 
-const splitBuffer = 64 << 10
-
 // A Record is one JSON value that may hold events.
 type Record struct {
 	Text   []byte // valid until the callback returns
@@ -25,7 +23,7 @@ type Splitter struct {
 
 // NewSplitter returns a Splitter that holds about one record of source in memory.
 func NewSplitter(source io.Reader) *Splitter {
-	return &Splitter{in: jsonscan.Window{Source: source, Size: splitBuffer, Limit: MaxRecord}}
+	return &Splitter{in: jsonscan.Window{Source: source, Limit: MaxRecord}}
 }
 
 // split passes each record of text to unwrap, and then returns the first error.

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// smallWindow moves its buffer at almost every read.
+// smallWindow holds as little text as it can, and so moves it often.
 func smallWindow(text string) *Window {
-	return &Window{Source: iotest.OneByteReader(strings.NewReader(text)), Size: 1, Limit: 1 << 10}
+	return &Window{Source: iotest.OneByteReader(strings.NewReader(text)), Limit: 1 << 10}
 }
 
 // splitCalls lists what a Splitter reports, without whitespace.

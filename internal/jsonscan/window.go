@@ -15,11 +15,11 @@ var (
 
 // A Window holds the text of a source from the last call of Release on.
 type Window struct {
-	Source      io.Reader
-	Err         error // of the source
-	Buffer      []byte
-	Size, Limit int   // of Buffer, at first and at most
-	ErrCut      error // for input that ends too early; the default is ErrSyntax
+	Source io.Reader
+	Err    error // of the source
+	Buffer []byte
+	Limit  int   // of the held text
+	ErrCut error // for input that ends too early; the default is ErrSyntax
 
 	base    int64 // offset of Buffer in the source
 	start   int   // in Buffer, of the held text
@@ -172,7 +172,8 @@ func (w *Window) Fill() bool {
 	w.Lines()
 	wanted := min(max(2*len(held), 1), w.Limit+1)
 	if wanted > cap(w.Buffer) {
-		w.Buffer = make([]byte, max(wanted, w.Size))
+		const smallest = 64 << 10
+		w.Buffer = make([]byte, max(wanted, smallest))
 	}
 	w.Buffer = append(w.Buffer[:0], held...)
 	w.base, w.at, w.start, w.counted = w.Offset(), w.at-w.start, 0, 0

@@ -35,9 +35,10 @@ type dialect struct {
 	delimiter rune
 	isQuoted  bool // as RFC 4180 says; otherwise a quote is a character like any other
 	columns   []string
-	start     int          // offset of the first row
-	endsInCR  bool         // lines have no line feed
-	buffer    bufio.Reader // spares each row an allocation
+	start     int  // offset of the first row
+	endsInCR  bool // lines have no line feed
+	buffer    bufio.Reader
+	reader    *csv.Reader // of buffer; it keeps its memory from row to row
 }
 
 // detectTable finds the header among the first lines, after any title. It returns nil if head is not a table.
@@ -167,9 +168,11 @@ func (d *dialect) split(row []byte) ([]string, error) {
 		return d.splitUnquoted(strings.TrimRight(string(row), "\r\n")), nil
 	}
 	d.buffer.Reset(bytes.NewReader(row))
-	reader := csv.NewReader(&d.buffer)
-	reader.Comma, reader.TrimLeadingSpace = d.delimiter, d.delimiter != '\t'
-	cells, err := reader.Read()
+	if d.reader == nil {
+		d.reader = csv.NewReader(&d.buffer)
+		d.reader.Comma, d.reader.TrimLeadingSpace, d.reader.FieldsPerRecord = d.delimiter, d.delimiter != '\t', -1
+	}
+	cells, err := d.reader.Read()
 	if parse, ok := errors.AsType[*csv.ParseError](err); ok {
 		return nil, parse.Err
 	}
@@ -248,7 +251,7 @@ func (c *section) readTable(source io.Reader) error {
 	})
 }
 
-var verbMember = jsonscan.NewSet(jsonscan.Word{Text: `"verb"`})
+var verbMember = newSet([]string{`"verb"`}, "")
 
 func (c *section) isIntactRow(row []byte) bool {
 	const shortestEvent = 64

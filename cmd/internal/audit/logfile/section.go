@@ -204,7 +204,7 @@ func (c *section) block(block []byte, offset int64) {
 		line, rest, _ := bytes.Cut(block, []byte("\n"))
 		end := offset + int64(len(line))
 		timed := len(rest) == 0 || c.timed(offset, end)
-		if c.lineNumber++; timed || !c.skipRecord(bytes.TrimSuffix(line, []byte("\r"))) {
+		if c.lineNumber++; timed || !c.skipRecord(bytes.TrimRight(line, "\r")) {
 			c.line(line, offset, timed)
 		}
 		block, offset = rest, end+1
@@ -229,7 +229,7 @@ func (c *section) mayBeSelected(text []byte) bool { return c.mentions(text) && !
 
 // isIntactRecord is false for the formats that split long lines: their records must be joined first.
 func (c *section) isIntactRecord(record []byte) bool {
-	switch shape := c.result.Shape; shape.Format {
+	switch shape := &c.result.Shape; shape.Format {
 	case envelope.Plain:
 		return isIntact(record) || shape.Prefixed && isIntact(record[envelope.PrefixLength(record):])
 	case envelope.CloudWatch, envelope.AKS, envelope.GKE, Structure:
@@ -242,6 +242,8 @@ func (c *section) isIntactRecord(record []byte) bool {
 	return false
 }
 
+var timeMember = newSet([]string{"stageTimestamp"}, "")
+
 // narrowedOut applies Selection.Also, once the events of other Secrets have shown what the audit policy records.
 func (c *section) narrowedOut(text []byte) bool {
 	also := c.also
@@ -251,7 +253,7 @@ func (c *section) narrowedOut(text []byte) bool {
 	if also == nil || !c.scan.secretReads.Load() || also.Contains(text) {
 		return false
 	}
-	return !c.AlsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && bytes.Contains(text, []byte("stageTimestamp"))
+	return !c.AlsoAfterVerb || bytes.Count(text, []byte("auditID")) == 1 && timeMember.Contains(text)
 }
 
 func (c *section) line(line []byte, offset int64, timed bool) {
@@ -352,8 +354,8 @@ func (c *section) readDocuments(in *jsonscan.Window) error {
 func (c *section) readConsumed(in *jsonscan.Window) error {
 	record, previousEnd := envelope.Record{Text: in.Consumed(), Offset: in.Offset()}, c.Bytes
 	c.Bytes = record.Offset + int64(len(record.Text))
-	c.lineNumber = in.Lines() + 1
 	if c.timed(previousEnd, c.Bytes) || !c.skipRecord(record.Text) {
+		c.lineNumber = in.Lines() + 1
 		return c.decode(record)
 	}
 	c.lastSkipped = append(c.lastSkipped[:0], record.Text...)

@@ -16,7 +16,7 @@ import (
 const largestPage = 4 << 20
 
 func newWindow(source io.Reader) *jsonscan.Window {
-	return &jsonscan.Window{Source: source, Size: 256 << 10, Limit: envelope.MaxRecord, ErrCut: envelope.ErrTruncated}
+	return &jsonscan.Window{Source: source, Limit: envelope.MaxRecord, ErrCut: envelope.ErrTruncated}
 }
 
 // nextValue returns a value that is valid until the window is used again.
