@@ -22,26 +22,25 @@ func cluster(object []byte, depth int) string {
 
 // clusterIn returns the cluster that one member of an object names, or "". depth is that of the object in its record.
 func clusterIn(object []byte, name string, value []byte, depth int) (id string) {
-	text := func() string { return string(jsonscan.AppendText(nil, value)) }
 	switch name {
 	case "cluster", "cluster_name", "k8s_cluster_name", "k8s.cluster.name", "kube_cluster_name", "orchestrator.cluster.name":
 		if value[0] == '{' { // Elastic
 			id = jsonscan.Text(value, "name")
 		} else if value[0] == '"' { // GKE has the other two
-			id = path.Join(jsonscan.Text(object, "project_id"), jsonscan.Text(object, "location"), text())
+			id = path.Join(jsonscan.Text(object, "project_id"), jsonscan.Text(object, "location"), unquote(value))
 		}
 	case "resourceId", "ResourceId", "_ResourceId":
-		if parts := strings.Split(strings.ToLower(text()), "/"); len(parts) == 9 && parts[7] == "managedclusters" {
+		if parts := strings.Split(strings.ToLower(unquote(value)), "/"); len(parts) == 9 && parts[7] == "managedclusters" {
 			id = path.Join(parts[2], parts[4], parts[8])
 		}
 	case "logGroup", "logGroupName":
-		if group, ok := strings.CutPrefix(text(), "/aws/eks/"); ok {
+		if group, ok := strings.CutPrefix(unquote(value), "/aws/eks/"); ok {
 			id = path.Join(jsonscan.Text(object, "owner"), strings.TrimSuffix(group, "/cluster"))
 		}
 	case "resource.labels.cluster_name": // GKE, flattened
-		id = path.Join(jsonscan.Text(object, "resource.labels.project_id"), jsonscan.Text(object, "resource.labels.location"), text())
+		id = path.Join(jsonscan.Text(object, "resource.labels.project_id"), jsonscan.Text(object, "resource.labels.location"), unquote(value))
 	case "@log": // Logs Insights
-		if account, group, ok := strings.Cut(text(), ":/aws/eks/"); ok {
+		if account, group, ok := strings.Cut(unquote(value), ":/aws/eks/"); ok {
 			id = path.Join(account, strings.TrimSuffix(group, "/cluster"))
 		}
 	case "tags", "ddtags": // Datadog

@@ -60,6 +60,7 @@ type Counts struct {
 	Unreadable                int64  // lines or records
 	Relevant                  int64  // the unreadable ones that could have held a selected event
 	Cause                     string // of one of those
+	NoLineBreak               bool   // at the end
 	// Extent is that of the events. In a long log, times are sampled every 256 KiB.
 	audit.Extent
 }
@@ -73,6 +74,7 @@ func (c *Counts) Add(other Counts) {
 	c.Unreadable += other.Unreadable
 	c.Relevant += other.Relevant
 	c.Cause = cmp.Or(c.Cause, other.Cause)
+	c.NoLineBreak = c.NoLineBreak || other.NoLineBreak
 	c.Include(other.First)
 	c.Include(other.Last)
 }
@@ -81,10 +83,9 @@ func (c *Counts) Add(other Counts) {
 type Result struct {
 	Input
 	Counts
-	Shape       envelope.Shape
-	Layers      []string // of textfile.Reader
-	NoLineBreak bool     // at the end
-	Err         error    // why it could not be read to its end
+	Shape  envelope.Shape
+	Layers []string // of textfile.Reader
+	Err    error    // why it could not be read to its end
 
 	looksLike string // empty for blank input
 	frame     frame
@@ -248,7 +249,7 @@ func (s *scan) start(r *Result) (err error) {
 	if sections > 1 {
 		s.read.Add(-metered.read)
 	}
-	running := sections
+	var finished atomic.Int64
 	for i := range sections {
 		s.workers.Go(func() (err error) {
 			part := newSection(s, r, i == 0, i == sections-1)
@@ -258,9 +259,7 @@ func (s *scan) start(r *Result) (err error) {
 				err = part.readRange(file, bounds[i], bounds[i+1])
 			}
 			part.finish(err)
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if running--; running == 0 {
+			if finished.Add(1) == int64(sections) {
 				_ = file.Close()
 			}
 			return nil

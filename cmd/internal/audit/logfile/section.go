@@ -35,7 +35,6 @@ type section struct {
 	records     *recordReader
 	lineNumber  int64  // of the record that is being read, not counting the lines that thin removed
 	lastSkipped []byte // of the records of a stream
-	noLineBreak bool
 
 	text     []byte          // of the event that is being decoded
 	cluster  string          // of the record that is being read
@@ -164,7 +163,6 @@ func (c *section) finish(err error) {
 	r.paging.add(c.records.paging, c.last)
 	r.merge(c.records.signs)
 	maps.Copy(r.clusters, c.clusters)
-	r.NoLineBreak = r.NoLineBreak || c.noLineBreak
 	if c.first {
 		if c.Events == 0 {
 			r.suspicion = suspicionOf(r.sample)
@@ -185,7 +183,7 @@ func (c *section) readLines(source io.Reader) (err error) {
 	for err == nil {
 		err = scanner.ReadBlock(c.block)
 	}
-	c.noLineBreak = scanner.Pending() > 0
+	c.NoLineBreak = scanner.Pending() > 0
 	scanner.FinishBlock(c.block)
 	c.Bytes = scanner.Offset()
 	return unlessEOF(err)
@@ -441,7 +439,7 @@ func (c *section) problem(p ingest.Problem) {
 	if c.scan.Problem == nil || mayBeOtherFile {
 		return
 	}
-	if c.noLineBreak && p.Reason == ingest.Malformed {
+	if c.NoLineBreak && p.Reason == ingest.Malformed {
 		p.Reason, p.Detail = Partial, "the last line has no line break and is not a whole event"
 	}
 	c.scan.mu.Lock()
