@@ -199,7 +199,7 @@ func TestParseTime(t *testing.T) {
 	for text, want := range map[string]error{
 		"04/05/2026 08:00:00": errUnknownOrder, "05/05/2026 08:00:00": nil, "May 14, 2026 @ 20:00:00.000": errUnknownZone, "5/14/2026, 8:00:00 PM": errUnknownZone,
 		"2026-05-04": errNoTime, "46146.33": errNoTime, "2026-05-04 08:00:00 CEST": errNoTime, "00:00.0": errNoTime, "5/14/2026 20:00": errNoTime,
-		"14/14/2026 08:00:00": errNoTime, "-778788800": errNoTime, "17787888000": errNoTime, "1778788": errNoTime,
+		"14/14/2026 08:00:00": errNoTime, "-778788800": errNoTime, "17787888000": errNoTime, "9999999999": errNoTime, "1778788": errNoTime,
 	} {
 		t.Run(text, func(t *testing.T) {
 			_, err := parseTime(text, "time")

@@ -29,7 +29,8 @@ func parseTime(text, column string) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339, text); err == nil {
 		return t.UTC(), nil
 	}
-	if t, ok := cli.ParseUnix(text); ok {
+	const lastYear = 2262 // a later Unix time is a placeholder, and would extend the period of its log
+	if t, ok := cli.ParseUnix(text); ok && t.Year() <= lastYear {
 		return t.UTC(), nil
 	}
 	parts := dateAndClock.FindStringSubmatch(strings.ReplaceAll(strings.ToUpper(text), "\u202f", " ")) // browsers put it before AM
