@@ -55,20 +55,24 @@ func newPaging() paging {
 	return paging{totals: map[int64]int64{}, numbers: map[int64]bool{}, offsets: map[int64]bool{}}
 }
 
-// page notes a page whose rows have been counted.
-func (p *paging) page(object []byte) {
+// page notes a page whose rows have been counted. If it still holds them, its arrays are not searched.
+func (p *paging) page(object []byte, holdsRows bool) {
 	matched := p.matched
-	if p.members(object, "", 0); p.hasToken { // the query's last page has its total too
+	if p.members(object, "", 0, holdsRows); p.hasToken { // the query's last page has its total too
 		p.matched = matched
 	}
 	p.isPaged = true
 }
 
 // members notes those of a page, down to a small depth.
-func (p *paging) members(object []byte, path string, depth int) {
+func (p *paging) members(object []byte, path string, depth int, holdsRows bool) {
 	for name, value := range jsonscan.Members(object) {
 		if value[0] == '{' && depth < deepestPageMember && !isKeyedRecord(string(name), value) {
-			p.members(value, path+fold(string(name)), depth+1)
+			p.members(value, path+fold(string(name)), depth+1, holdsRows)
+		} else if value[0] == '[' && depth < deepestPageMember && !holdsRows {
+			for element := range jsonscan.Elements(value) {
+				p.members(element, path, depth+1, holdsRows)
+			}
 		} else if value[0] != '{' && value[0] != '[' {
 			p.note(path+fold(string(name)), unquote(value))
 		}

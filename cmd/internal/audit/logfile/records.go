@@ -111,11 +111,11 @@ func (r *recordReader) conclude(s *search, text []byte, at origin) {
 	hasEvents := r.results > before
 	if isPage := len(s.lists) > 0 && (hasEvents || at.depth == 0); isPage && isObject(text) {
 		r.rows, r.pageRows = max(r.rows, rowsBefore+cmp.Or(withEvents, longest)), withEvents
-		r.page(text)
+		r.page(text, true)
 	} else if !hasEvents {
 		r.hasToken = hadToken
 		if at.depth == 0 && len(membersOf(text, r.names)) == 1 { // Cloud Logging omits an empty list
-			r.page(text)
+			r.page(text, true)
 		}
 	}
 	switch {

@@ -341,7 +341,8 @@ func (c *section) readStructure(in *jsonscan.Window) error {
 }
 
 func (c *section) readDocuments(in *jsonscan.Window) error {
-	splitter := jsonscan.Splitter{In: in, BeginPage: func() { c.records.hasToken = false }, EndPage: c.records.page, Record: func(int) error {
+	endPage := func(emptied []byte) { c.records.page(emptied, false) }
+	splitter := jsonscan.Splitter{In: in, BeginPage: func() { c.records.hasToken = false }, EndPage: endPage, Record: func(int) error {
 		c.records.rows++
 		return c.readConsumed(in)
 	}}

@@ -193,3 +193,24 @@ func TestTextPageTokens(t *testing.T) {
 		})
 	}
 }
+
+func TestPageMarkersInArrays(t *testing.T) {
+	record := fmt.Sprintf(`{"logStreamName":"kube-apiserver-audit-1","next":"a","message":%q}`, podReads(1)[0])
+	for name, c := range map[string]struct {
+		page      string
+		isPartial bool
+	}{
+		"a link":                         {`{"events":[%s],"links":[{"next":"a"}]}`, true},
+		"a nested token":                 {`{"meta":{"pages":[{"nextToken":"a"}]},"events":[%s]}`, true},
+		"a warning":                      {`{"events":[%s],"warnings":[{"truncated":true}]}`, true},
+		"an empty link":                  {`{"events":[%s],"links":[{"next":null}]}`, false},
+		"a field of a record is no link": {`{"hits":[%s]}`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, _ := scanText(t, fmt.Sprintf(c.page, record))
+			require.EqualValues(t, 1, r.Events)
+			cause, _ := r.unread()
+			assert.Equal(t, c.isPartial, cause != "", cause)
+		})
+	}
+}
