@@ -34,18 +34,6 @@ type archive interface {
 // A memberFunc takes a file of an archive, or a link and its target.
 type memberFunc func(name, target string, content io.Reader) error
 
-// eachMember calls read for each file and link of an archive. file is the input that has the archive, or nil.
-func eachMember(a archive, file *os.File, read memberFunc) error {
-	format, layers, content := a.Archive()
-	if format == "tar" {
-		return eachTarMember(content, read)
-	}
-	if len(layers) > 0 {
-		file = nil
-	}
-	return eachZipMember(content, file, read)
-}
-
 func eachTarMember(source io.Reader, read memberFunc) error {
 	archive := tar.NewReader(io.MultiReader(source, unexpectedEnd{})) // at io.EOF, it accepts an archive that is cut between two files
 	for {
@@ -134,13 +122,13 @@ func eachZipMember(source io.Reader, file *os.File, read memberFunc) error {
 }
 
 // readArchive adds a result for each file of an archive. They are read in turn, because they share one stream.
-func (s *scan) readArchive(outer *Result, a archive, file *os.File, depth int) error {
+func (s *scan) readArchive(outer *Result, a archive, file *os.File, depth int) (err error) {
 	if depth == 1 {
 		s.members = 0
 	}
 	var names []string
 	targets := map[*Result]string{}
-	err := eachMember(a, file, func(name, target string, content io.Reader) error {
+	read := func(name, target string, content io.Reader) error {
 		r := s.newResult(Input{Path: outer.Path + "/" + name, InDirectory: true})
 		if s.members += 1 + (len(r.Path)+len(target))/memberPathLength; s.members > maxArchiveMembers || depth > maxArchiveDepth {
 			return fmt.Errorf("an archive must have at most %d files, and be nested at most %d deep: extract it first", maxArchiveMembers, maxArchiveDepth)
@@ -159,7 +147,15 @@ func (s *scan) readArchive(outer *Result, a archive, file *os.File, depth int) e
 		}
 		r.Err = cmp.Or(err, r.Err)
 		return s.ctx.Err()
-	})
+	}
+	switch format, layers, content := a.Archive(); {
+	case format == "tar":
+		err = eachTarMember(content, read)
+	case len(layers) > 0: // the file is not the zip archive itself
+		err = eachZipMember(content, nil, read)
+	default:
+		err = eachZipMember(content, file, read)
+	}
 	slices.Sort(names)
 	for link, target := range targets {
 		i, _ := slices.BinarySearch(names, target)

@@ -80,12 +80,9 @@ func headerOf(row []byte) (names []string) {
 func namedRow(columns []string, appendCell func(to []byte, column int) []byte) []byte {
 	object := append(make([]byte, 0, 2<<10), '{')
 	for i, column := range columns {
-		if i > 0 {
-			object = append(object, ',')
-		}
-		object = appendCell(append(appendQuoted(object, column), ':'), i)
+		object = append(appendCell(append(appendQuoted(object, column), ':'), i), ',')
 	}
-	return append(object, '}')
+	return closed(object)
 }
 
 // pairsAsObject converts the record of Logs Insights or the attributes of OTLP. It returns nil for any other array.
