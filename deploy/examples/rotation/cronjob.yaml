@@ -59,7 +59,7 @@ spec:
           securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: switch
-              image: ghcr.io/mintlog/mintlog:0.6.0 # the image that you installed mintlog from
+              image: ghcr.io/mintlog/mintlog:0.7.0 # the image that you installed mintlog from
               command: [/kubectl-credentials]
               args:
                 - switch
