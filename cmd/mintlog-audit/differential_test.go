@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"os/exec"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -14,25 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/need"
+	"github.com/mintlog/mintlog/test/framework/release"
 )
-
-// earlierReleases are compared with this version. Add each release's commit after it is published.
-var earlierReleases = []struct{ version, commit string }{{"0.4.0", "bec6010"}, {"0.5.0", "c2f4b0c"}}
-
-// buildRelease builds a commit's mintlog-audit from the repository's history.
-func buildRelease(t *testing.T, commit string) (program string) {
-	directory := t.TempDir()
-	archive, program := filepath.Join(directory, "source.tar"), filepath.Join(directory, "mintlog-audit")
-	for _, line := range [][]string{
-		{"git", "-C", "../..", "archive", "--output", archive, commit, ":!test", ":!docs"},
-		{"tar", "-xf", archive, "-C", directory},
-		{"go", "-C", directory, "build", "-trimpath", "-buildvcs=false", "-o", program, "./cmd/mintlog-audit"},
-	} {
-		out, err := exec.CommandContext(t.Context(), line[0], line[1:]...).CombinedOutput()
-		require.NoError(t, err, "%s: %s", line, out)
-	}
-	return program
-}
 
 // A response is what a script sees of one run.
 type response struct {
@@ -93,11 +75,10 @@ func TestEarlierReleasesAgree(t *testing.T) {
 	need.Extended(t)
 	const who = "who secret/orders-db -n shop"
 	logs := originalLogs()
-	for _, release := range earlierReleases {
-		t.Run(release.version, func(t *testing.T) {
-			need.Command(t, "the history is needed: run git fetch --unshallow", "git", "cat-file", "-e", release.commit)
+	for _, r := range release.Since("0.4.0") {
+		t.Run(r.Version, func(t *testing.T) {
 			t.Parallel()
-			program := buildRelease(t, release.commit)
+			program := r.Program(t, "mintlog-audit")
 			for question, exports := range map[string]uint64{who + " --strict": *stacks, who: *stacks / 4, "exposure ben --exit-code": *stacks / 4} {
 				var right []response
 				for _, log := range logs {
