@@ -468,7 +468,7 @@ func TestSwitchedLogins(t *testing.T) {
 				{Namespace: "billing", Name: "db.green", EngineSilent: true},
 			}, "jane")
 			assert.Equal(t, isSilent, strings.Contains(out, "needs --address or --settle"), out)
-			assert.Equal(t, !isSilent, strings.Contains(out, command), out)
+			assert.Contains(t, out, command, "a script appends the missing flag")
 		}
 	})
 	t.Run("only the mint is logged", func(t *testing.T) {

@@ -120,11 +120,8 @@ func (s *Search) finishReport() error {
 	if len(s.ownUsers) > 0 {
 		s.Own = attribution.Components(s.ownUsers)
 	}
-	mayBeTypo := s.User != "" && !s.scope.hasSubject || s.lacksNamespace()
-	if mayBeTypo && s.rereadable != nil { // the skipped lines have other names and namespaces
-		if _, err := s.rereadable.Requests(s.command.Context(), audit.RequestQuery{Now: s.Now}, s.Collector); err != nil {
-			return err
-		}
+	if err := s.searchSkippedLines(s.command.Context()); err != nil {
+		return err
 	}
 	rows, replaced, err := s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
 	if err != nil {
@@ -178,9 +175,12 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 	case r.State == NotApplied:
 		words = []string{"wait", r.Name, "-n", r.Namespace}
 	case r.target != nil: // a mint would lock out the clients of the Secret
-		if need := s.switchNeeds(r.target); need != "" {
-			r.Reason = strings.TrimPrefix(r.Reason+"; its switch --leaked needs "+need, "; ")
+		if !r.target.hasKnownPair() {
+			r.addSwitchNeed("the pair of logins, which the log does not show")
 			return "", ""
+		}
+		if s.isEngineSilent(r.target) {
+			r.addSwitchNeed("--address or --settle")
 		}
 		words = []string{"switch", slices.Min(r.target.logins), slices.Max(r.target.logins), "--to-secret", r.target.name, "-n", r.Namespace, "--leaked", r.Name}
 	case r.ID != "":
@@ -199,19 +199,22 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 	return command, cli.Suggest(s.command.Flags(), words...)
 }
 
-// switchNeeds names an argument of a target's switch that only the user can supply, or returns "".
-func (s *Search) switchNeeds(t *target) string {
+// addSwitchNeed names an argument of the row's switch that only the user can supply.
+func (r *Row) addSwitchNeed(argument string) {
+	r.Reason = strings.TrimPrefix(r.Reason+"; its switch --leaked needs "+argument, "; ")
+}
+
+func (t *target) hasKnownPair() bool {
 	isGuessed := slices.ContainsFunc(t.publications, func(p publication) bool { return p.mints[0].name != p.mints[len(p.mints)-1].name })
+	return len(t.logins) == 2 && !isGuessed
+}
+
+// isEngineSilent reports whether the Credential view shows that the engine reports the state of neither login.
+func (s *Search) isEngineSilent(t *target) bool {
 	mayReport := func(login string) bool {
 		return !slices.ContainsFunc(s.Accounts, func(a *audit.Account) bool { return a.Namespace == t.namespace && a.Name == login && a.EngineSilent })
 	}
-	switch {
-	case len(t.logins) != 2, isGuessed:
-		return "the pair of logins, which the log does not show"
-	case !slices.ContainsFunc(t.logins, mayReport):
-		return "--address or --settle"
-	}
-	return ""
+	return !slices.ContainsFunc(t.logins, mayReport)
 }
 
 func (s *Search) write(out io.Writer) error {

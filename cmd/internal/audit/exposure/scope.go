@@ -20,7 +20,7 @@ type scope struct {
 	hasSubject  bool            // the name is in use, and was not merely tried with --as
 	namespaces  map[string]bool // that exist
 	logEnd      time.Time       // zero unless files were read
-	skipped     []string        // files of an unknown kind
+	skipped     []string        // files that name requests in an unknown layout
 	unexplained map[object]bool // accounts in the log whose current password neither it nor the view explains
 	unlisted    error           // why the view may lack logins
 }

@@ -57,7 +57,8 @@ func (w *world) checkScope(t *testing.T, seed uint64) {
 	default:
 		arguments = append(arguments, "--until="+w.now.Add(time.Second).Format(time.RFC3339))
 	}
-	neighbor := pick(w, "", "kind: Policy\n", "I0301 08:00:00.000001 1 server.go:42] started\n", "Nothing to rotate.\n", "\x89PNG\r\n\x1a\n\x00")
+	neighbor := pick(w, "", "kind: Policy\n", "I0301 08:00:00.000001 1 server.go:42] started\n", "Nothing to rotate.\n", "\x89PNG\r\n\x1a\n\x00",
+		"9f2c41d07b  logs/audit.log\n", "# pat\nTo list secrets, run `kubectl get secrets`.\n", "node1 kubelet: started 12 pods.\n", "name,verb\nbackup,create\n")
 	if lacks("was skipped") {
 		neighbor = pick(w, "cp1,pat,create,pods,exec,web\n", `{"Payload":{"method":"pods.exec.create","principal":"pat"}}`)
 	}

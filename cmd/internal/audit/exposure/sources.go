@@ -93,6 +93,23 @@ func (s *Search) readLogs(ctx context.Context) error {
 	return nil
 }
 
+// searchSkippedLines reads the logs again if the user or the namespace may be a typo. Similar names can be in any line, but
+// evidence for the namespace only in those that contain it.
+func (s *Search) searchSkippedLines(ctx context.Context) error {
+	query := audit.RequestQuery{Now: s.Now}
+	switch {
+	case s.rereadable == nil:
+		return nil
+	case s.User != "" && !s.scope.hasSubject:
+	case s.lacksNamespace():
+		query.Namespace = s.Namespace
+	default:
+		return nil
+	}
+	_, err := s.rereadable.Requests(ctx, query, s.Collector)
+	return err
+}
+
 func (s *Search) readCluster(ctx context.Context, cluster audit.Cluster) error {
 	settings, _ := cluster.Find(ctx) // a tenant may still list credentials
 	s.Own = attribution.InNamespace(settings.Namespace)

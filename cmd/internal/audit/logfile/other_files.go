@@ -15,6 +15,9 @@ var (
 	auditTrace = regexp.MustCompile(`(?i)audit[_ ]?id|proto_?payload|object_?ref[._"]|stage_?timestamp|io\.k8s\.core\.v1\.\w+\.(get|list)| AUDIT: id=`)
 	// unrelatedBinary matches images, programs and the metadata that macOS adds to directories and archives.
 	unrelatedBinary = regexp.MustCompile(`^(?s:.PNG|.ELF|.{6}JFIF|\x00\x05\x16\x07|\x00\x00\x00\x01Bud1)`)
+	// verbCell and resourceCell match a whole cell or value, or a part of a method's name. Prose has spaces around such words.
+	verbCell     = regexp.MustCompile(`(?im)(^|[,;\t|"'.=])(get|list|watch|create|update|patch|delete|deletecollection)([,;\t|"'.]|\r?$)`)
+	resourceCell = regexp.MustCompile(`(?im)(^|[,;\t|"'.=/])(secrets|pods|serviceaccounts|credentials)([,;\t|"'./]|\r?$)`)
 	// unrelatedText matches an audit policy, and the empty page that ends an export.
 	unrelatedText = regexp.MustCompile(`(?m)^kind: *Policy|\A\{\s*"(events|results|entries)":\s*\[\]`)
 	// ownResult matches the start of the output of who, exposure and check: JSON, CSV, tables, and then sentences.
@@ -31,8 +34,8 @@ var (
 type suspicion int
 
 const (
-	unrelated suspicion = iota
-	unidentified
+	unrelated     suspicion = iota
+	namesRequests           // in a layout that is not known to be an audit log's
 	showsEvents
 )
 
@@ -49,8 +52,10 @@ func suspicionOf(text []byte) suspicion {
 		return showsEvents
 	case unrelatedText.Match(text):
 		return unrelated
+	case verbCell.Match(text) && resourceCell.Match(text):
+		return namesRequests
 	}
-	return unidentified
+	return unrelated
 }
 
 // describeUnsearched names a file that must not be searched for events, or returns "". A result quotes what clients sent.

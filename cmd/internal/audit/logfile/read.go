@@ -29,7 +29,7 @@ type Summary struct {
 	AKS bool // a file holds AKS's diagnostic records
 	// Clusters are those that the export names and --cluster selects, sorted.
 	Clusters []string
-	// Unidentified are the skipped files that show no sign of events, but are not known to be something else.
+	// Unidentified are the skipped files that name requests, but have none of the fields of an audit log.
 	Unidentified []string
 
 	files     int64
@@ -149,7 +149,7 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 	s.isDamaged, s.isPartial = s.isDamaged || r.isDamaged(), s.isPartial || cause != ""
 	if err := r.NotAnAuditLog(); err != nil && r.InDirectory && r.Relevant == 0 {
 		warn("Skipped %s: %s.", printable.Name(r.Path), err)
-		if r.suspicion == unidentified {
+		if r.suspicion == namesRequests {
 			s.Unidentified = append(s.Unidentified, r.Path)
 		}
 		return nil

@@ -47,6 +47,10 @@ func (s *Source) Requests(ctx context.Context, q audit.RequestQuery, c audit.Col
 func selectionOf(q audit.RequestQuery) *Selection {
 	selection := secretsAndCredentials
 	switch {
+	case q.Secret == "" && q.Sender == "" && q.Namespace != "":
+		return &Selection{Words: []string{q.Namespace}, Match: func(e *event.Event) bool {
+			return e.ObjectRef != nil && e.ObjectRef.Namespace == q.Namespace
+		}}
 	case q.Secret == "" && q.Sender == "":
 		return nil
 	case q.Secret == "":
