@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -86,6 +87,39 @@ func TestRefusedTables(t *testing.T) {
 			assert.Error(t, err, "beside a log")
 		})
 	}
+}
+
+func TestShortRows(t *testing.T) {
+	want, err := run(t, whoDB+" -o=csv", patch+"\n"+get+"\n")
+	require.NoError(t, err)
+	rows := "1\t" + patch + "\n2\t" + get
+	for name, c := range map[string]struct {
+		export string
+		isRead bool
+	}{
+		"without their empty last cell":  {"timestamp\tmessage\tlabels\n" + rows + "\n", true},
+		"of different widths":            {"timestamp\tmessage\tlabels\tnode\n" + rows + "\ta=b\n", true},
+		"without a final line break":     {"timestamp\tmessage\tlabels\n" + rows, true},
+		"cut before the event":           {"timestamp\tmessage\tlabels\n" + rows + "\n3", false},
+		"with a client's text":           {"timestamp\tmessage\tuserAgent\n" + rows + "\n", false},
+		"beside one with a surplus cell": {"timestamp\tmessage\tlabels\n" + rows + "\ta\tb\n", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := run(t, whoDB+" -o=csv", c.export)
+			if !c.isRead {
+				assert.Error(t, err)
+				return
+			}
+			require.NoError(t, err)
+			assert.Equal(t, csvRows(want), csvRows(out))
+			assert.NotEmpty(t, csvRows(out))
+		})
+	}
+}
+
+// csvRows returns the lines that start with a time.
+func csvRows(output string) []string {
+	return regexp.MustCompile(`(?m)^\d{4}-.*$`).FindAllString(output, -1)
 }
 
 // portalCSV is a read of orders-db, as the Azure portal saves the AKSAudit table.

@@ -229,6 +229,7 @@ func withLineFeeds(text []byte) []byte { return bytes.ReplaceAll(text, []byte{'\
 
 func (c *section) readTable(source io.Reader) error {
 	table := c.result.table
+	c.requiredCells = table.requiredCells()
 	c.records.hasUnquotedFields = table.hasEventField() && (table.delimiter == '\t' || table.delimiter == '|')
 	if table.endsInCR {
 		source = lineFeeds{source}
@@ -274,6 +275,20 @@ func fromWindows1252(text []byte) (decoded []byte) {
 	return decoded
 }
 
+// requiredCells returns the width of a row that omits its empty last cells. It must reach the column of the event. If a column
+// holds a client's text, no row may be short, because a line break in that text could have started it.
+func (d *dialect) requiredCells() int {
+	if d.hasEventField() {
+		return len(d.columns)
+	}
+	for i := range slices.Backward(d.columns) {
+		if isHeader(d.columns[i : i+1]) {
+			return i + 1
+		}
+	}
+	return len(d.columns)
+}
+
 func (c *section) row(row []byte) error {
 	table, signs := c.result.table, &c.records.signs
 	if !utf8.Valid(row) {
@@ -283,11 +298,12 @@ func (c *section) row(row []byte) error {
 	if err != nil || isBlankRow(cells) || slices.Equal(cells, table.columns) {
 		return err
 	}
-	if len(cells) != len(table.columns) { // a client's delimiter can push an empty cell out of the row
+	if len(cells) < c.requiredCells || len(cells) > len(table.columns) { // a client's delimiter can push an empty cell out of the row
 		c.records.refuse(errRowWidth)
 		signs.hasBrokenRow = signs.hasBrokenRow || bytes.HasSuffix(row, []byte{'\n'}) // otherwise the file was cut
 		return nil
 	}
+	cells = append(cells, make([]string, len(table.columns)-len(cells))...)
 	if quotesLineBreaks := bytes.Count(row, []byte{'\n'}) > 1; quotesLineBreaks {
 		defer func(before bool) { signs.hasBrokenRow = before }(signs.hasBrokenRow)
 	}

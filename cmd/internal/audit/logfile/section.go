@@ -43,6 +43,8 @@ type section struct {
 	hasOriginals bool // among the readings
 	holdsLines   bool // a row of a table has had an original line, which a store may cut before it shows what it is about
 
+	requiredCells int // in a row of a table
+
 	undelivered []audit.Request
 }
 
