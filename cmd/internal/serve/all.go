@@ -122,6 +122,7 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 		p.Log.Info("archiving is disabled: --victorialogs is not set")
 		add(disableArchive(p, s), nil)
 	} else {
+		add(nil, openUnarchivedGaps(ctx, s))
 		add(archiveParts(p, &f.archive, s, cmp.Or(f.keyFile, filepath.Join(f.where.State, "archive.key")), f.mint.deadline))
 	}
 	return all, err

@@ -6,19 +6,14 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
-	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
-	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
-	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -82,53 +77,4 @@ func signingKey(p runtime, keyFile string) (ed25519.PrivateKey, error) {
 	public, private, err := ed25519.GenerateKey(nil)
 	p.Log.Warn("signing with a temporary key; set --key-file to keep one key across restarts", "publicKey", archive.EncodePublicKey(public))
 	return private, err
-}
-
-// disableArchive tells the alerts that no archiver is expected, and consumes in its place.
-func disableArchive(p runtime, s *stream.Stream) []part {
-	promauto.With(p.Registry).NewGauge(archiveDisabledMetric).Set(1)
-	return unarchived(s)
-}
-
-// unarchived takes out of the stream what it keeps for an archive that there is not: the stream would fill up, and stop.
-func unarchived(s *stream.Stream) []part {
-	var parts []part
-	loss := &unarchivedLoss{stream: s}
-	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents, stream.ArchiverAttempts} {
-		parts = append(parts, func(ctx context.Context) error {
-			return s.Consume(ctx, consumer, func(m *stream.Message) {
-				if loss.record(ctx, m.Event.RequestReceivedTimestamp) == nil {
-					_ = m.Ack() // it comes again otherwise
-				}
-			})
-		})
-	}
-	return parts
-}
-
-// An unarchivedLoss is the gap that grows in the archive while archiving is disabled.
-type unarchivedLoss struct {
-	stream *stream.Stream
-
-	mu       sync.Mutex
-	recorded gap.Gap
-}
-
-// record makes sure that the gap includes an event of that time. The gap reaches a minute to either side, so that most
-// events need no write.
-func (l *unarchivedLoss) record(ctx context.Context, at time.Time) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
-		return nil
-	}
-	g := gap.Gap{Source: coverage.DisabledSource, Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
-	if l.recorded.Source != "" {
-		g = l.recorded.Join(g)
-	}
-	if err := l.stream.RecordGap(ctx, g); err != nil {
-		return err
-	}
-	l.recorded = g
-	return nil
 }

@@ -73,6 +73,9 @@ func (f *streamServerFlags) parts(ctx context.Context, p runtime) ([]part, error
 	if f.noArchive {
 		return disableArchive(p, s), nil
 	}
+	if err := openUnarchivedGaps(ctx, s); err != nil {
+		return nil, err
+	}
 	return []part{func(ctx context.Context) error { <-ctx.Done(); return nil }}, nil
 }
 
