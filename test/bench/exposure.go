@@ -61,7 +61,7 @@ func (b *bencher) exposure(ctx context.Context) (figures []figure, err error) {
 	}
 	for _, c := range []struct{ what, namespace, want string }{
 		{"with Secrets to rotate", "tenant-acme", "orders-db"},
-		{"with nothing to rotate", "tenant-other", ""},
+		{"in a namespace that the log lacks", "tenant-other", ""},
 	} {
 		elapsed, cpu, err := compareRuns(ctx, whoLogRounds, c.want,
 			[]string{program, "exposure", whoLogUser, "-n", c.namespace, "--log", log}, []string{duckdb, "-csv", "-c", fmt.Sprintf(whoLogSQL, log)})

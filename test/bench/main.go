@@ -1,5 +1,5 @@
 // Command bench measures mintlog on real servers, each figure side by side with what it is compared to, in one run, and
-// prints one table. These are ratios and medians of a noisy machine: it judges nothing.
+// prints one table. It marks each figure that misses its goal. On a noisy machine that is no failure, so the exit code is 0.
 //
 //	go run ./test/bench                    everything, in about two hours
 //	go run ./test/bench -run scan,webhook  these alone
@@ -150,14 +150,19 @@ func run(ctx context.Context, only string, o options) (err error) {
 
 func print(figures []figure, before string) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(w, "FIGURE\tMEASURED\tBASELINE\tRATIO\tGOAL")
+	fmt.Fprintln(w, "FIGURE\tMEASURED\tBASELINE\tRATIO\tGOAL\tRESULT")
+	missed := 0
 	for _, f := range figures {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", f.what, f.measured, f.beside, f.ratio, f.goal)
+		result := f.result()
+		if result == goalMissed {
+			missed++
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", f.what, f.measured, f.beside, f.ratio, f.goal, result)
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Printf("\n%d CPUs, %s; load average %s before, %s after\n", runtime.NumCPU(), runtime.Version(), before, load())
+	_, err := fmt.Printf("\nMissed goals: %d\n%d CPUs, %s; load average %s before, %s after\n", missed, runtime.NumCPU(), runtime.Version(), before, load())
 	return err
 }
 

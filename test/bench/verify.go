@@ -76,7 +76,7 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	size := fmt.Sprintf("%d events and %d accounts", events, accounts)
 	return []figure{
 		{fmt.Sprintf("archiving %d events: signed, stored and read back", events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
-		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ 2m for a million"},
+		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ " + (2 * time.Minute * time.Duration(events) / 1_000_000).String()},
 		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", "≤ 128 MiB"},
 	}, err
 }
