@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-          fetch-depth: 0 # the differential test builds the previous release
+          fetch-depth: 0 # the differential tests build earlier releases
       - uses: actions/cache@v4
         with:
           path: |
@@ -26,5 +26,12 @@ jobs:
             bin/cache
           key: go-${{ hashFiles('**/go.sum') }}
           restore-keys: go-
+      # MySQL and Valkey come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
       - run: git config --global --add safe.directory "$PWD"
       - run: bash .ci/run
