@@ -10,6 +10,9 @@ updates:
       # A minor version of Kubernetes usually needs a newer Go, and new replace directives in test/tools/servers.
       - dependency-name: k8s.io/*
         update-types: ['version-update:semver-minor']
+      # From 1.1, help pages show [=true|false] after each boolean flag.
+      - dependency-name: github.com/spf13/pflag
+        versions: ['>=1.1.0']
   - package-ecosystem: gomod
     directories: [/deploy/release, /deploy/dashboards/generator]
     schedule: {interval: monthly}
