@@ -59,6 +59,13 @@
 - {run: mintlog-audit exposure maria --log routes.log --strict}
 - {run: mintlog-audit exposure nobody --log routes.log --exit-code}
 - {run: mintlog-audit who secret/stripe-key -n shop --log routes.log --max-rows 2 -o json}
+- {run: mintlog-audit exposure tom --log exposure.log -n absent -o json, output: json, key: name, varies: [notes, detail, remedy]}
+- run: >-
+    sed '/"verb":"patch"/s/"sourceIPs"/"impersonatedUser":{"username":"noor"},&/' exposure.log >proxied.log;
+    mintlog-audit exposure maria --log proxied.log -o json
+  output: json
+  key: name
+  varies: [notes, detail, remedy]
 - {run: mintlog-audit exposure maria}
 - {run: mintlog-audit exposure maria --log absent.log}
 - {run: mintlog exposure maria --log exposure.log --kubeconfig absent -o json, output: json, key: name, varies: [notes, coverage]}
@@ -101,6 +108,7 @@
   output: json
   varies: [message]
 - {run: mintlog who $SINCE --strict}
+- {run: mintlog who $SINCE --strict --allow-accepted}
 
 # The credentials API.
 - {run: kubectl-credentials list -o json, as: jane, output: json, varies: [resourceVersion]}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -105,6 +106,15 @@ func (i *installation) kubectl(person, line string) []byte {
 	require.NoError(i.t, err)
 	return []byte(out)
 }
+
+func (i *installation) releaseCommand(binary string, arguments ...string) *exec.Cmd {
+	command := exec.CommandContext(i.t.Context(), binary, arguments...)
+	command.Env = i.Environment(sandbox.ClusterAdmin)
+	return command
+}
+
+// plugin is the path of the current kubectl-credentials.
+func (i *installation) plugin() string { return need.Program(i.t, "kubectl-credentials") }
 
 func post(t *testing.T, client *http.Client, url string, body []byte) {
 	t.Helper()

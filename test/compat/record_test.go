@@ -9,7 +9,6 @@ import (
 	"flag"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -99,18 +98,7 @@ func newRecorder(t *testing.T) *installation {
 	return i
 }
 
-func (i *installation) releaseCommand(binary string, arguments ...string) *exec.Cmd {
-	command := exec.CommandContext(i.t.Context(), binary, arguments...)
-	command.Env = i.Environment(sandbox.ClusterAdmin)
-	return command
-}
-
-// interruptSwitch leaves a switch waiting for a rollout, which never happens in a cluster without nodes.
-func (i *installation) interruptSwitch(plugin string) {
-	t, ctx := i.t, i.t.Context()
-	_, err := i.ApplyAccountSet(ctx, sandbox.TenantAcme, "Postgres", "orders", "blue", "green")
-	require.NoError(t, err)
-	require.NoError(t, i.ApplyManifest(ctx, sandbox.TenantAcme, []byte(`
+const ordersDeployment = `
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: orders}
@@ -119,7 +107,14 @@ spec:
   template:
     metadata: {labels: {app: orders}}
     spec: {containers: [{name: app, image: app, envFrom: [{secretRef: {name: orders-db}}]}]}
-`)))
+`
+
+// interruptSwitch leaves a switch waiting for a rollout, which never happens in a cluster without nodes.
+func (i *installation) interruptSwitch(plugin string) {
+	t, ctx := i.t, i.t.Context()
+	_, err := i.ApplyAccountSet(ctx, sandbox.TenantAcme, "Postgres", "orders", "blue", "green")
+	require.NoError(t, err)
+	require.NoError(t, i.ApplyManifest(ctx, sandbox.TenantAcme, []byte(ordersDeployment)))
 	arguments := []string{"switch", "-n", sandbox.TenantAcme, blue, green, "--to-secret=orders-db", "--settle=1ms"}
 	printed, err := i.releaseCommand(plugin, arguments...).CombinedOutput()
 	require.NoError(t, err, "%s", printed)

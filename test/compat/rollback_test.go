@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
 // TestRollback runs each release's own verify on data that the current server wrote, before and after a rollback.
@@ -81,6 +82,42 @@ func TestRollbackDefinitions(t *testing.T) {
 				}
 				change("revoke", name)
 			}
+		})
+	}
+}
+
+// TestRollbackRotations has each release's server and plugin continue what the current ones have left.
+func TestRollbackRotations(t *testing.T) {
+	for entry := range strings.SplitSeq(*releases, ",") {
+		release, binary, ok := strings.Cut(entry, "=")
+		require.True(t, ok, "-releases is required")
+		plugin := filepath.Join(filepath.Dir(binary), "kubectl-credentials")
+		rollBack := func(i *installation, current *process.Process, namespace string) {
+			require.NoError(i.t, current.Stop())
+			i.write(auditLogFile, nil)
+			i.start(binary, withoutPolicies)
+			require.NoError(i.t, i.LayAPI(i.t.Context()))
+			require.NoError(i.t, i.AwaitServed(i.t.Context(), namespace, []string{blue, green}))
+		}
+		t.Run(release, func(t *testing.T) {
+			if !atLeast(release, "0.6.0") {
+				t.Skip("it neither confirms a revoke nor rewrites the copied keys")
+			}
+			t.Run("an adopted database", func(t *testing.T) {
+				i := newInstallation(t, openForStoredData(t))
+				current := i.serveAdoption(filepath.Join("testdata", release, "adopted.json"))
+				i.rotateAdoption(i.plugin(), "green", blue)
+				rollBack(i, current, namedNamespace)
+				time.Sleep(2 * time.Second) // until --if-older=1s is due
+				i.rotateAdoption(plugin, "blue", green)
+			})
+			t.Run("a switch that awaits the refusal", func(t *testing.T) {
+				d := newDatabase(t)
+				current := d.serve(d.Binary())
+				d.leaveAwaitingRefusal(d.plugin())
+				rollBack(d.installation, current, sandbox.TenantAcme)
+				d.finishAwaitingRefusal(plugin)
+			})
 		})
 	}
 }
