@@ -3,6 +3,7 @@ package exposure
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
+	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -116,4 +118,28 @@ func TestScopeEvidence(t *testing.T) {
 		out, err := run(script{}.log(t), []*audit.Account{accountMintedBy("shop", "ops", "jane")}, "jane", "--strict", untilEnd, "-n=shop")
 		assert.NoError(t, err, out)
 	})
+}
+
+func TestSecondSearch(t *testing.T) {
+	log := logOf(t, newEvent(ops, at(0), "get", ref("pods", "shop", "web"), 200), newEvent(ops, at(1), "get", ref("pods", "billing", "web"), 200))
+	for name, c := range map[string]struct {
+		subject    Subject
+		hasSubject bool
+		namespace  string
+		decoded    []string
+	}{
+		"for the user has every line":      {Subject{User: "jane"}, false, "shop", []string{"billing", "shop"}},
+		"for the namespace has only those": {Subject{User: "jane"}, true, "shop", []string{"shop"}},
+		"is not needed for a known user":   {Subject{User: "jane"}, true, "", nil},
+		"is not needed for a token":        {Subject{Token: "0f3a"}, false, "", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := &Search{Collector: NewCollector(c.subject, time.Time{}, time.Time{}), Report: Report{Subject: c.subject}, Namespace: c.namespace}
+			defer s.Close()
+			s.scope.hasSubject = c.hasSubject
+			s.rereadable = &logfile.Source{Paths: []string{logfile.Stdin}, Stdin: strings.NewReader(log), Warn: t.Logf}
+			require.NoError(t, s.searchSkippedLines(t.Context()))
+			assert.Equal(t, c.decoded, slices.Sorted(maps.Keys(s.scope.namespaces)))
+		})
+	}
 }
