@@ -1,7 +1,7 @@
 # Run "make" to list the targets.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help env build servers tools test-short test test-all test-race test-cluster test-engines lint generate bench robustness demo release sandbox sandbox-down
+.PHONY: help env build servers tools test-short test test-all test-race test-cluster test-engines test-dockerfile lint generate bench robustness demo release sandbox sandbox-down
 
 # Builds, tests and releases share these flags, so that each package is compiled once.
 export CGO_ENABLED := 0
@@ -13,7 +13,7 @@ export GOGC := 400
 RUN := go run -exec 'env -u GOGC'
 
 help: ## print this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 env: ## print the compiler settings as a shell command
 	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
@@ -52,6 +52,9 @@ test-cluster: ## test the chart in real pods on an isolated one-node cluster (ne
 
 test-engines: tools ## test every definition against its engine, including MongoDB, RabbitMQ and OpenSearch (needs micromamba)
 	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 30m -v -run '^TestConformance$$' ./test/suites/engines -slow-engines
+
+test-dockerfile: ## build the Dockerfile with buildah, and start the image (needs root)
+	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 30m -v -run '^TestDockerfile$$' ./test/suites/install -dockerfile
 
 lint: ## run go vet, staticcheck, gofmt, apidiff and the web UI's type check
 	./test/tools/lint.sh

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 )
 
 // A file is one of an archive.
@@ -30,7 +31,11 @@ func (m *maker) tarball(name string, files ...file) error {
 
 func (m *maker) tar(to io.Writer, files ...file) error {
 	out := tar.NewWriter(to)
+	written := map[string]bool{".": true}
 	for _, f := range files {
+		if err := m.writeDirectories(out, path.Dir(f.name), written); err != nil {
+			return err
+		}
 		header := &tar.Header{Name: f.name, Mode: f.mode, Size: int64(len(f.content)), ModTime: m.at, Format: tar.FormatPAX}
 		if err := out.WriteHeader(header); err != nil {
 			return err
@@ -40,6 +45,19 @@ func (m *maker) tar(to io.Writer, files ...file) error {
 		}
 	}
 	return out.Close()
+}
+
+// writeDirectories adds an entry for a directory and its parents. skopeo gives root any directory that has none, which
+// fails for an ordinary user.
+func (m *maker) writeDirectories(out *tar.Writer, directory string, written map[string]bool) error {
+	if written[directory] {
+		return nil
+	}
+	written[directory] = true
+	if err := m.writeDirectories(out, path.Dir(directory), written); err != nil {
+		return err
+	}
+	return out.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: directory + "/", Mode: 0o755, ModTime: m.at, Format: tar.FormatPAX})
 }
 
 // under are the files below a folder, by their names there. What is a link is what it leads to.
