@@ -1,0 +1,112 @@
+package consumer
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mintlog/mintlog/internal/annotation"
+)
+
+// UnrelatedKeys is the annotation of a Secret that lists the keys that are neither checked nor rewritten.
+const UnrelatedKeys = "mintlog.github.io/unrelated-keys"
+
+// DeclareUnrelated is the end of every message that names a key as an obstacle.
+const DeclareUnrelated = "if it is unrelated, list it in the Secret's " + UnrelatedKeys + " annotation"
+
+// UncertainKeyRemedy says what to do about an uncertain key.
+const UncertainKeyRemedy = "write the login in it as user=NAME password=PASSWORD or as a URI, or remove the key; " + DeclareUnrelated
+
+// A Login is a username and its password. An empty part is unknown, and matches nothing.
+type Login struct{ Username, Password string }
+
+// Data is the data of a Secret.
+type Data map[string][]byte
+
+// DataOf returns a copy of a Secret's data, without the keys that it declares unrelated.
+func DataOf(secret *corev1.Secret) Data {
+	data := Data{}
+	for key, value := range secret.Data {
+		if IsStandardKey(key) || !annotation.Lists(secret.Annotations[UnrelatedKeys], key) {
+			data[key] = value
+		}
+	}
+	return data
+}
+
+// IsStandardKey reports whether a key is username or password.
+func IsStandardKey(key string) bool {
+	return key == corev1.BasicAuthUsernameKey || key == corev1.BasicAuthPasswordKey
+}
+
+// Login returns the login in the keys username and password.
+func (d Data) Login() Login {
+	return Login{d.text(corev1.BasicAuthUsernameKey), d.text(corev1.BasicAuthPasswordKey)}
+}
+
+// text returns a value without the final newline that a file gives it.
+func (d Data) text(key string) string { return strings.TrimRight(string(d[key]), "\r\n") }
+
+// A Key says what one key of a Secret holds of a login.
+type Key struct {
+	// Value has the next login in place of the old one. The value of an uncertain key is unchanged.
+	Value              []byte
+	Username, Password bool
+	// Uncertain means that the key may hold the login, in a form that cannot be rewritten.
+	Uncertain bool
+	// OtherPassword means that the key has the username with another password, which is taken for another service's login.
+	OtherPassword bool
+	// Word means that the key has a word that equals the username, and is neither a username nor part of an address.
+	Word bool
+}
+
+// HoldsLogin reports whether a client of the key may depend on the login.
+func (k Key) HoldsLogin() bool { return k.Username || k.Password || k.Uncertain }
+
+// Keys has a Key for each key of a Secret.
+type Keys map[string]Key
+
+// Names returns the sorted names of the keys that meet a condition.
+func (keys Keys) Names(condition func(Key) bool) []string {
+	names := slices.Sorted(maps.Keys(keys))
+	return slices.DeleteFunc(names, func(name string) bool { return !condition(keys[name]) })
+}
+
+// Find returns what each key holds of a login.
+func (d Data) Find(login Login) Keys { return d.Rewrite(login, Login{"username", "password"}) }
+
+// Rewrite returns each key with next in place of old. The rest of each value stays as it is.
+func (d Data) Rewrite(old, next Login) Keys {
+	s := newScan(d, old)
+	keys := Keys{}
+	for key := range d {
+		keys[key] = s.rewrite(key, next)
+	}
+	return keys
+}
+
+// UnidentifiedLogins returns the keys that may hold the login of a Secret that lacks the key username or password. Without
+// those two, nothing tells this database's login from another service's.
+func (d Data) UnidentifiedLogins() (keys []string) {
+	login := d.Login()
+	if login.Username != "" && login.Password != "" {
+		return nil
+	}
+	s := newScan(d, login)
+	for _, f := range s.fields {
+		if f.value == foreign && s.mayBeMissingPart(f) {
+			keys = append(keys, f.key)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+func (s *scan) mayBeMissingPart(f field) bool {
+	if s.old.Password == "" {
+		return f.part == passwordPart && !f.token
+	}
+	return f.part == usernamePart && s.partnerOf(f) != foreignPartner
+}
