@@ -9,7 +9,10 @@ import (
 // KeepsNoLogin lists the Secrets from which a pod keeps no login.
 const KeepsNoLogin = "mintlog.github.io/keeps-no-login"
 
-// Lists reports whether a value of KeepsNoLogin has a Secret.
+// ReadsLogin lists the Secrets from which a pod reads a login through the API, without a reference in its spec.
+const ReadsLogin = "mintlog.github.io/reads-login"
+
+// Lists reports whether a comma-separated value, such as that of KeepsNoLogin, has a name.
 func Lists(value, secret string) bool {
 	return slices.ContainsFunc(strings.Split(value, ","), func(name string) bool { return strings.TrimSpace(name) == secret })
 }

@@ -22,6 +22,8 @@ type Rotation struct {
 	Every       model.Duration `json:"every"`
 	// KeepsPrevious means that a switch does not revoke, so each password lasts for two periods.
 	KeepsPrevious bool `json:"keepsPrevious,omitempty"`
+	// LongestPause is the most time between two runs of a schedule that skips days.
+	LongestPause model.Duration `json:"longestPause,omitempty"`
 }
 
 // maxRotationsSize bounds the work of the mint server, which parses a tenant's annotation for each account.

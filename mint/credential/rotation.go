@@ -16,8 +16,11 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// rotationGrace allows for a daily schedule and one failed run.
-const rotationGrace = 48 * time.Hour
+// graceOf allows for the wait until the schedule's next run, and for one more day.
+func graceOf(r annotation.Rotation) time.Duration {
+	const day = 24 * time.Hour
+	return max(day, time.Duration(r.LongestPause)) + day
+}
 
 // rotationOf returns the declared rotation of an account, or nil, and how long its password is overdue.
 func (s *Storage) rotationOf(ctx context.Context, secret *corev1.Secret) (rotation *annotation.Rotation, overdue time.Duration) {
@@ -54,9 +57,9 @@ func overdueBy(r annotation.Rotation, own, partner passwordAge, now time.Time) t
 	due := own.Changed.Add(time.Duration(r.Every))
 	isPrevious := partner.State != v1alpha1.AgeNone && partner.Changed.After(own.Changed)
 	if r.KeepsPrevious && isPrevious {
-		due = due.Add(time.Duration(r.Every)).Add(rotationGrace)
+		due = due.Add(time.Duration(r.Every)).Add(graceOf(r))
 	}
-	if late := now.Sub(due); late > rotationGrace {
+	if late := now.Sub(due); late > graceOf(r) {
 		return late
 	}
 	return 0
@@ -77,7 +80,7 @@ func (s *Storage) addRotation(ctx context.Context, secret *corev1.Secret, c *v1a
 }
 
 var rotationMetric = prometheus.NewDesc("mintlog_credential_rotation_overdue_seconds",
-	"For a login with a declared rotation, the time since its password was due. It is 0 until that exceeds two days.",
+	"For a login with a declared rotation, the time since its password was due. It is 0 until that exceeds two days, or the longest pause of its schedule and one day.",
 	[]string{"namespace", "credential"}, nil)
 
 type rotationCollector struct{ storage *Storage }

@@ -47,6 +47,16 @@ func TestOverdueRotation(t *testing.T) {
 	}
 }
 
+func TestOverdueRotationOnAWeeklySchedule(t *testing.T) {
+	const day = 24 * time.Hour
+	now := time.Now()
+	weekly := annotation.Rotation{Every: model.Duration(30 * day), LongestPause: model.Duration(7 * day)}
+	for age, overdue := range map[time.Duration]time.Duration{37: 0, 38: 0, 39: 9} {
+		own := passwordAge{State: v1alpha1.AgeKnown, Changed: now.Add(-age * day)}
+		assert.Equal(t, overdue*day, overdueBy(weekly, own, passwordAge{State: v1alpha1.AgeNone}, now), "after %d days", age)
+	}
+}
+
 func TestDeclaredRotation(t *testing.T) {
 	blue := inAccountSet(t, "Postgres", "rotated", "blue", "green")
 	_, err := blue.serve(t, nil).mint(t, blue)

@@ -30,8 +30,12 @@ the old login once the old pods are gone. Without --restart, or if a rollout
 fails, the old login keeps working. Run the command again to resume, or add
 --abort to return to the old login.
 
-Other keys that hold the login are rewritten too: copies, URIs, JDBC URLs and
-pgpass lines.
+Other keys that hold the login are rewritten too: copies, connection strings and
+configuration files. If a key or a container would keep a part of the old login,
+the command changes nothing.
+
+With --wait-for-sessions, the database has the last word: the old login is not
+revoked while it has a connection, wherever that client runs.
 
 It refuses to mint or revoke a login that a running pod took from the Secret at
 startup. With --strict-pods that includes every pod that mounts the Secret. A pod
@@ -65,6 +69,7 @@ func newSwitch(c *connection) *cobra.Command {
 		Long:  switchHelp,
 		Example: `  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --strict-pods --if-older 30d
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --address orders-rw --wait-for-sessions
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --leaked orders.green
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --uri postgresql://orders-rw/orders --dry-run`,
 		Args: twoNames,
@@ -88,6 +93,7 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.BoolVar(&s.options.Abort, "abort", false, "Return an unfinished switch to the previous login.")
 	flags.StringVar(&s.options.Leaked, "leaked", "", "Move all clients off this credential and revoke it, even if pods that cannot be restarted lose their login. Implies --restart auto.")
 	flags.BoolVar(&s.options.StrictPods, "strict-pods", false, "Assume that pods which mount the Secret do not reload it, unless they are annotated. Recommended.")
+	flags.BoolVar(&s.options.WaitForSessions, "wait-for-sessions", false, "Revoke the old login only once the database shows no connection of it. Requires --address, and PostgreSQL, MySQL or MariaDB. Recommended.")
 	flags.StringVar(&s.ifOlder, "if-older", "", "Switch only if the password in the Secret is older than this, such as 12h or 30d. All checks run either way.")
 	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
 	flags.Var(cli.Text{Value: &s.uri, Check: s.noteURI}, "uri", "Add this connection URI, with the username and password inserted. Later switches update it without this flag.")
@@ -131,8 +137,8 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 		return usage("--restart must not be empty")
 	case given("leaked") && credentialName(o.Leaked) == "":
 		return usage("--leaked must not be empty")
-	case len(slices.Compact(s.uris)) > 1:
-		return usage("--uri must be given once: add one URI per switch, and later switches update them all")
+	case o.WaitForSessions && s.login.Address == "":
+		return usage("--wait-for-sessions requires --address")
 	case given("uri-key") && !given("uri"):
 		return usage("--uri-key requires --uri")
 	}
@@ -168,7 +174,28 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	o.LoginCheck, o.RefusalCheck = s.check(login.Account.WaitAccepted), s.check(login.Account.WaitRefused)
+	o.TryLogin, o.SessionCheck = s.tryLogin, s.sessionCheck
 	return invalidLoginFlags(s.login.Validate())
+}
+
+func (s *switchFlags) tryLogin(ctx context.Context, spec v1alpha1.CredentialSpec, password string) (bool, error) {
+	account, err := s.login.Account(spec)
+	if err != nil {
+		return false, invalidLoginFlags(err)
+	}
+	return account.Try(ctx, password)
+}
+
+func (s *switchFlags) sessionCheck(spec v1alpha1.CredentialSpec) (rotation.SessionFunc, error) {
+	account, err := s.login.Account(spec)
+	if err != nil {
+		return nil, invalidLoginFlags(err)
+	}
+	lister, err := login.NewSessionLister(*account)
+	if err != nil {
+		return nil, usage("--wait-for-sessions: %s", err)
+	}
+	return lister.List, nil
 }
 
 type loginWait func(account login.Account, ctx context.Context, password string, progress func(string)) error
@@ -188,10 +215,13 @@ func (s *switchFlags) check(wait loginWait) func(v1alpha1.CredentialSpec) (rotat
 func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
+	if len(slices.Compact(s.uris)) > 1 {
+		fmt.Fprintln(t.err, "Warning: only the last --uri is used. Add one URI per switch, and later switches update them all.")
+	}
 	hint := "Nothing was changed."
 	s.options.Namespace = c.namespace
 	s.options.Progress = func(line string) {
-		if !strings.HasPrefix(line, "Waiting:") { // an outage can precede the first step
+		if !strings.HasPrefix(line, "Waiting:") && !strings.HasPrefix(line, "Warning:") { // these can precede the first step
 			hint = "The switch is unfinished. Run the same command again to resume it."
 		}
 		fmt.Fprintln(t.err, printable.Escape(line))

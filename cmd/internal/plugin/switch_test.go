@@ -10,14 +10,14 @@ import (
 func TestSwitchDuringAnOutage(t *testing.T) {
 	s := newServer(t)
 	s.answers["GET /api/v1/namespaces/tenant-acme/secrets/orders-db"] = refuses(apierrors.NewServiceUnavailable("restarting"))
-	r := s.command(t, "switch", "orders.blue", "orders.green", "--to-secret", "orders-db", "--timeout", "1h")
+	r := s.command(t, "switch", "orders.blue", "orders.green", "--to-secret", "orders-db", "--timeout", "2s")
 	assert.Equal(t, exitLater, r.code)
 	assert.Contains(t, r.err, "Nothing was changed.")
 }
 
 func TestSwitchURIFlags(t *testing.T) {
 	for want, flags := range map[string][]string{
-		"must be given once":             {"--uri=postgresql://db/a", "--uri=postgresql://app:hidden@db/b"},
+		"only the last --uri is used":             {"--uri=postgresql://db/a", "--uri=postgresql://app:hidden@db/b"},
 		"without a username or password": {"--uri=postgresql://db/a?user=app&password=hidden"},
 	} {
 		r := newServer(t).command(t, append([]string{"switch", "orders.blue", "orders.green", "--to-secret=orders-db"}, flags...)...)

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
@@ -38,85 +39,31 @@ func terminated(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-// A read is one use of a Secret by a container.
-type read struct {
-	key      string // empty for all keys
-	pinned   bool   // the value never changes in a running container
-	optional *bool
+// A podUsage is how a pod, or a pod template, reads the target Secret.
+type podUsage struct {
+	consumer.Usage
+	reads      map[string][]consumer.Read // by Secret
+	otherLogin bool
 }
 
-// secretReads returns the reads of a pod, by Secret.
-func secretReads(spec *corev1.PodSpec) map[string][]read {
-	reads := map[string][]read{}
-	mounts := map[string][]corev1.VolumeMount{}
-	containers := slices.Concat(spec.InitContainers, spec.Containers)
-	for _, c := range spec.EphemeralContainers {
-		containers = append(containers, corev1.Container(c.EphemeralContainerCommon))
+func (o Options) usageOf(meta *metav1.ObjectMeta, spec *corev1.PodSpec, keys consumer.Keys) podUsage {
+	use := podUsage{reads: consumer.ReadsBySecret(consumer.References(spec)), otherLogin: consumer.MayHaveOtherLogin(spec, o.Secret)}
+	if annotation.Lists(meta.Annotations[annotation.ReadsLogin], o.Secret) {
+		use.reads[o.Secret] = append(use.reads[o.Secret], consumer.Read{Key: consumer.AllKeys})
 	}
-	for _, c := range containers {
-		for _, e := range c.Env {
-			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
-				ref := e.ValueFrom.SecretKeyRef
-				reads[ref.Name] = append(reads[ref.Name], read{ref.Key, true, ref.Optional})
-			}
-		}
-		for _, e := range c.EnvFrom {
-			if e.SecretRef != nil {
-				reads[e.SecretRef.Name] = append(reads[e.SecretRef.Name], read{pinned: true})
-			}
-		}
-		for _, m := range c.VolumeMounts {
-			mounts[m.Name] = append(mounts[m.Name], m)
-		}
-	}
-	project := func(volume, secret string, items []corev1.KeyToPath, optional *bool) {
-		if len(items) == 0 {
-			items = []corev1.KeyToPath{{}}
-		}
-		for _, m := range mounts[volume] {
-			for _, item := range items {
-				reads[secret] = append(reads[secret], read{item.Key, m.SubPath+m.SubPathExpr != "", optional})
-			}
-		}
-	}
-	for _, v := range spec.Volumes {
-		if v.Secret != nil {
-			project(v.Name, v.Secret.SecretName, v.Secret.Items, v.Secret.Optional)
-		} else if v.Projected != nil {
-			for _, source := range v.Projected.Sources {
-				if source.Secret != nil {
-					project(v.Name, source.Secret.Name, source.Secret.Items, source.Secret.Optional)
-				}
-			}
-		}
-	}
-	return reads
+	use.Usage = keys.Usage(use.reads[o.Secret])
+	return use
 }
 
-// A usage is how a pod reads the login.
-type usage struct {
-	mounted, pinned, username bool
-	otherKeys                 []string
+func (u podUsage) containers() planner.Containers {
+	return planner.Containers{OnlyPassword: u.OnlyPassword, Unpaired: u.Unpaired}
 }
 
-func (u usage) reads() bool { return u.mounted || u.pinned }
-
-// onlyPassword reports whether the pod would combine the new password with a username from elsewhere.
-func (u usage) onlyPassword() bool { return u.reads() && !u.username }
-
-// usage counts a required key that is missing as part of the login, because a pod may have read it before its removal.
-func (l layout) usage(reads []read) (u usage) {
-	for _, r := range reads {
-		held, exists := l[r.key]
-		optional := r.key != "" && r.optional != nil && *r.optional
-		if held.content == annotation.KeyUnrelated && (exists || optional) {
-			u.otherKeys = append(u.otherKeys, r.key)
-			continue
-		}
-		u.mounted, u.pinned = u.mounted || !r.pinned, u.pinned || r.pinned
-		u.username = u.username || held.content != annotation.KeyPassword
+// noteReads adds the keys that a pod spec reads from the target Secret.
+func (seen *observation) noteReads(spec *corev1.PodSpec) {
+	for _, read := range consumer.ReadsBySecret(consumer.References(spec))[seen.secret.Name] {
+		seen.readKeys.Insert(read.Key)
 	}
-	return u
 }
 
 // listPodsAt returns the pods that existed at a version of the Secret, which timestamps in whole seconds cannot tell. It
@@ -150,7 +97,8 @@ func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 		pod := &list.Items[i]
 		runsThisSwitch := ownerOf(pod).kind == "job" && pod.Name == hostname
 		if !terminated(pod) && !runsThisSwitch {
-			p := s.podOf(pod, seen.keys)
+			seen.noteReads(&pod.Spec)
+			p := s.podOf(pod, seen.layout.keys)
 			p.AfterWrite = s.podsAtWrite != nil && !s.podsAtWrite.Has(pod.UID)
 			seen.Pods = append(seen.Pods, p)
 		}
@@ -158,14 +106,18 @@ func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 	return nil
 }
 
-func (o Options) podOf(pod *corev1.Pod, keys layout) planner.Pod {
+func (o Options) podOf(pod *corev1.Pod, keys consumer.Keys) planner.Pod {
 	p := planner.Pod{Name: pod.Name, Token: pod.Annotations[restartAnnotation(o.Secret)], Terminating: pod.DeletionTimestamp != nil, Started: pod.CreationTimestamp.Time}
 	if owner := ownerOf(pod); owner != (Workload{}) {
 		p.Owner, p.Restartable = owner.String(), owner.restartable()
 	}
 	p.Declared = annotation.Lists(pod.Annotations[annotation.KeepsNoLogin], o.Secret)
+	p.Node = pod.Spec.NodeName
 	rejected := false
 	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady {
+			p.Ready = c.Status == corev1.ConditionTrue
+		}
 		if c.Type != corev1.PodScheduled {
 			continue
 		}
@@ -175,18 +127,18 @@ func (o Options) podOf(pod *corev1.Pod, keys layout) planner.Pod {
 	}
 	// The new pod of a controller counts as started until the scheduler rejects it.
 	p.Unscheduled = pod.Spec.NodeName == "" && pod.Status.Phase == corev1.PodPending && (rejected || p.Owner == "")
-	reads := secretReads(&pod.Spec)
-	use := keys.usage(reads[o.Secret])
+	use := o.usageOf(&pod.ObjectMeta, &pod.Spec, keys)
 	switch {
-	case use.pinned && !use.mounted:
+	case use.Pinned && !use.Mounted:
 		p.Access, p.LastRead = planner.Pinned, lastStart(pod, p.Started)
-	case use.pinned:
+	case use.Pinned:
 		p.Access = planner.Pinned
-	case use.mounted:
+	case use.Mounted:
 		p.Access = planner.Mounted
 	}
-	p.OnlyPassword, p.OtherKeys, p.OtherTokens = use.onlyPassword(), use.otherKeys, map[string]string{}
-	for secret := range reads {
+	p.Containers, p.OtherLogin = use.containers(), use.otherLogin
+	p.OtherKeys, p.OtherTokens = use.OtherKeys, map[string]string{}
+	for secret := range use.reads {
 		if secret != o.Secret && p.Access == planner.NoAccess { // a client that has moved here keeps its former token
 			p.OtherTokens[secret] = pod.Annotations[restartAnnotation(secret)]
 		}

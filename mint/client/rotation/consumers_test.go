@@ -12,37 +12,7 @@ import (
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
-var plainKeys = Options{}.layoutOf(map[string][]byte{"host": []byte("db")}, &planner.Record{})
-
-func TestSecretReferences(t *testing.T) {
-	const volume, projected = "volumes: [{name: v, secret: {secretName: db}}]\n", "volumes: [{name: v, projected: {sources: [{secret: {name: db}}]}}]\n"
-	const mount = "containers: [{volumeMounts: [{name: v}]}]"
-	for text, want := range map[string][2]bool{ // reads, pinned
-		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: password}}}]}]":    {true, true},
-		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: host}}}]}]":        {},
-		"containers: [{env: [{valueFrom: {secretKeyRef: {name: other, key: password}}}]}]": {},
-		"initContainers: [{envFrom: [{secretRef: {name: db}}]}]":                           {true, true},
-		"ephemeralContainers: [{envFrom: [{secretRef: {name: db}}]}]":                      {true, true},
-		"containers: [{envFrom: [{configMapRef: {name: db}}]}]":                            {},
-
-		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: removed}}}]}]":                {true, true},
-		"containers: [{env: [{valueFrom: {secretKeyRef: {name: db, key: absent, optional: true}}}]}]": {},
-		"volumes: [{name: v, secret: {secretName: db, optional: true}}]\n" + mount:                    {true, false},
-
-		volume:            {},
-		volume + mount:    {true, false},
-		projected + mount: {true, false},
-
-		volume + "containers: [{volumeMounts: [{name: v, subPath: password}]}]":          {true, true},
-		projected + "containers: [{volumeMounts: [{name: v, subPathExpr: $(KEY)}]}]":     {true, true},
-		"volumes: [{name: v, secret: {secretName: db, items: [{key: host}]}}]\n" + mount: {},
-	} {
-		var spec corev1.PodSpec
-		require.NoError(t, yaml.UnmarshalStrict([]byte(text), &spec))
-		use := plainKeys.usage(secretReads(&spec)["db"])
-		assert.Equal(t, want, [2]bool{use.reads(), use.pinned}, text)
-	}
-}
+var plainKeys = Options{}.layoutOf(&corev1.Secret{Data: map[string][]byte{"host": []byte("db")}}, &planner.Record{}).keys
 
 func TestWhenAPodReadsTheSecret(t *testing.T) {
 	const never = -1

@@ -1,73 +1,210 @@
 package rotation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
-// A layout says what each key of the target Secret holds, including the keys that a switch adds.
-type layout map[string]keyContent
-
-type keyContent struct {
-	content annotation.KeyContent
-	login   annotation.Login // zero if the key is written regardless of its value
+// A layout says where the target Secret holds its logins.
+type layout struct {
+	data consumer.Data // without the rollback, the key of --uri and unrelated keys
+	// logins starts with the one in the keys username and password. The others are those of earlier switches that a key
+	// still has, as after a partial revert.
+	logins []consumer.Login
+	keys   consumer.Keys // every key, including those that a switch adds
 }
 
-func (o Options) layoutOf(data map[string][]byte, record *planner.Record) layout {
-	logins := []annotation.Login{annotation.LoginOf(data)}
-	for _, value := range data { // if only some keys were reverted, the others still have the login of the last switch
-		for _, login := range append(annotation.EmbeddedLogins(string(value)), annotation.Login{Password: string(value)}) {
-			if digest(record.Active.ID, []byte(login.Password)) == record.Digest {
-				logins = append(logins[:1], annotation.Login{Username: record.Active.Username, Password: login.Password})
-			}
-		}
-	}
-	keys := layout{}
-	for key := range data {
-		for _, login := range logins {
-			if keys[key].content == annotation.KeyUnrelated {
-				keys[key] = keyContent{login.Find(data, key), login}
-			}
-		}
-	}
-	keys[rollbackKey] = keyContent{}
-	keys[corev1.BasicAuthUsernameKey] = keyContent{content: annotation.KeyUsername}
-	keys[corev1.BasicAuthPasswordKey] = keyContent{content: annotation.KeyPassword}
+func (o Options) layoutOf(secret *corev1.Secret, record *planner.Record) layout {
+	l := layout{data: consumer.DataOf(secret), keys: consumer.Keys{}}
+	delete(l.data, rollbackKey)
 	if o.URI != nil {
-		keys[o.URIKey] = keyContent{content: annotation.KeyConnection}
+		delete(l.data, o.URIKey)
 	}
+	l.logins = []consumer.Login{l.data.Login()}
+	for _, recorded := range []planner.Password{record.Active, record.Previous} {
+		login := consumer.Login{Username: recorded.Username, Password: l.findPassword(recorded.ID, record.DigestOf(recorded))}
+		if login.Password != "" && !slices.Contains(l.logins, login) {
+			l.logins = append(l.logins, login)
+		}
+	}
+	for key := range secret.Data {
+		l.keys[key] = consumer.Key{}
+	}
+	maps.Copy(l.keys, l.rewrite(consumer.Login{Username: placeholder, Password: placeholder}))
+	l.keys[corev1.BasicAuthUsernameKey] = consumer.Key{Username: true}
+	l.keys[corev1.BasicAuthPasswordKey] = consumer.Key{Password: true}
+	if o.URI != nil {
+		l.keys[o.URIKey] = consumer.Key{Username: true, Password: true}
+	}
+	return l
+}
+
+// placeholder stands for a part of a login that is not minted yet. Like a minted password, it needs no escaping.
+const placeholder = "mintlog-dry-run"
+
+var passwordCandidate = regexp.MustCompile(`[\w.-]{16,}`)
+
+// findPassword returns the minted password with a digest if any key has it, or "".
+func (l layout) findPassword(mintID, wanted string) string {
+	if wanted == "" {
+		return ""
+	}
+	for _, value := range l.data {
+		for _, candidate := range passwordCandidate.FindAll(value, -1) {
+			if digest(mintID, candidate) == wanted {
+				return string(candidate)
+			}
+		}
+	}
+	return ""
+}
+
+// rewrite returns the keys other than username and password, with next in place of every login.
+func (l layout) rewrite(next consumer.Login) consumer.Keys {
+	data, keys := maps.Clone(l.data), consumer.Keys{}
+	for _, login := range l.logins {
+		for name, key := range data.Rewrite(login, next) {
+			earlier := keys[name]
+			key.Username = key.Username || earlier.Username
+			key.Password = key.Password || earlier.Password
+			key.Uncertain = key.Uncertain || earlier.Uncertain
+			key.Word = key.Word || earlier.Word
+			data[name], keys[name] = key.Value, key
+		}
+	}
+	maps.DeleteFunc(keys, func(name string, _ consumer.Key) bool { return consumer.IsStandardKey(name) })
 	return keys
 }
 
-// rewrite returns the keys that hold the login, with next in its place.
-func (l layout) rewrite(data map[string][]byte, next annotation.Login) map[string][]byte {
-	rewritten := map[string][]byte{}
-	for key, held := range l {
-		if value, content := held.login.Replace(data, key, next); content != annotation.KeyUnrelated {
-			rewritten[key] = value
-		}
-	}
-	return rewritten
+// keysWith returns the keys other than username and password that hold a login. Its password may be unknown.
+func (l layout) keysWith(login consumer.Login) []string {
+	return slices.DeleteFunc(l.data.Find(login).Names(consumer.Key.HoldsLogin), consumer.IsStandardKey)
 }
 
-// checkKeys fails if a key may keep the old login. It warns of keys that name one of the users with an unknown password.
-func (s *switcher) checkKeys(seen *observation) error {
-	namesUser := func(l annotation.Login) bool {
-		return l.Username == seen.Logins[0].Username || l.Username == seen.Logins[1].Username
+// staleKeys returns the keys that hold the login which an unfinished switch will revoke.
+func (s *switcher) staleKeys(seen *observation) []string {
+	previous := seen.Target.Previous
+	if !seen.Target.Unfinished() {
+		return nil
 	}
-	for _, key := range slices.Sorted(maps.Keys(seen.keys)) {
-		switch content := seen.keys[key].content; {
-		case content == annotation.KeyUncertain:
-			return invalid("key %q of secret/%s may hold the login, and cannot be rewritten with certainty: %s", key, s.Secret, annotation.UncertainKeyRemedy)
-		case content == annotation.KeyUnrelated && slices.ContainsFunc(annotation.EmbeddedLogins(string(seen.secret.Data[key])), namesUser):
-			s.warn(fmt.Sprintf("key %q of secret/%s has one of the usernames with another password, and is left unchanged", key, s.Secret))
+	login := s.knownLogin(previous)
+	if login.Password == "" {
+		login.Password = seen.layout.findPassword(previous.ID, seen.Target.PreviousDigest)
+	}
+	return seen.layout.keysWith(login)
+}
+
+// valuesOf returns the new values of the keys that hold a login. It fails if one of them would keep the old login.
+func (s *switcher) valuesOf(keys consumer.Keys) (map[string][]byte, error) {
+	values := map[string][]byte{}
+	for _, name := range keys.Names(consumer.Key.HoldsLogin) {
+		if keys[name].Uncertain {
+			return nil, invalid("key %q of secret/%s may hold the login, and cannot be rewritten with certainty: %s", name, s.Secret, consumer.UncertainKeyRemedy)
+		}
+		values[name] = keys[name].Value
+	}
+	return values, nil
+}
+
+// publishedData returns every key that a switch to a login writes.
+func (s *switcher) publishedData(seen *observation, next consumer.Login) (map[string][]byte, error) {
+	if err := s.checkUnidentifiedLogins(seen); err != nil {
+		return nil, err
+	}
+	data, err := s.valuesOf(seen.layout.rewrite(next))
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(data, s.data(next.Username, next.Password))
+	return data, nil
+}
+
+// restoredData returns every key that an abort writes: those of the rollback, and those that were added since.
+func (s *switcher) restoredData(seen *observation) (map[string][]byte, error) {
+	saved := seen.rollback.Data
+	added := seen.layout.rewrite(consumer.Data(saved).Login())
+	for key := range saved {
+		delete(added, key)
+	}
+	data, err := s.valuesOf(added)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(data, saved)
+	return data, nil
+}
+
+// checkUnidentifiedLogins fails if the Secret keeps its login under other names than username and password, so that a
+// switch would not reach its clients. If there is no sign that the login is this database's, it only warns.
+func (s *switcher) checkUnidentifiedLogins(seen *observation) error {
+	keys := seen.layout.data.UnidentifiedLogins()
+	if len(keys) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("secret/%s lacks the key username or password, so the login in %s cannot be rewritten: add both keys with that login; %s",
+		s.Secret, describeKeys(keys), consumer.DeclareUnrelated)
+	isRead := seen.readKeys.Has(consumer.AllKeys) || seen.readKeys.HasAny(keys...)
+	restartsReader := isRead && s.run.Restarts()
+	if restartsReader || seen.Target.HasPassword || len(keysWithUsernames(seen)) > 0 {
+		return invalid("%s", text)
+	}
+	s.warn(text)
+	return nil
+}
+
+// keysWithUsernames returns the keys that have the username of either credential beside a password.
+func keysWithUsernames(seen *observation) (names []string) {
+	for _, login := range seen.Logins {
+		found := seen.layout.data.Find(consumer.Login{Username: login.Username})
+		names = append(names, found.Names(func(key consumer.Key) bool { return key.OtherPassword })...)
+	}
+	return names
+}
+
+// checkKeys fails if a key would keep the login that the plan replaces, and warns of the keys that are left in doubt.
+func (s *switcher) checkKeys(seen *observation, plan *planner.Plan) error {
+	if plan.Restore {
+		_, err := s.restoredData(seen)
+		return err
+	}
+	minted := cmp.Or(plan.Mint, plan.ThenMint)
+	if minted == "" {
+		return nil
+	}
+	next := consumer.Login{Username: s.credential(seen, minted).Spec.Username, Password: placeholder}
+	if _, err := s.publishedData(seen, next); err != nil {
+		return err
+	}
+	keys := seen.layout.keys
+	for _, name := range keysWithUsernames(seen) {
+		if !keys[name].HoldsLogin() {
+			s.warn(fmt.Sprintf("key %q of secret/%s has one of the usernames with another password, and is left unchanged", name, s.Secret))
 		}
 	}
+	for _, name := range keys.Names(func(key consumer.Key) bool { return key.Word }) {
+		s.warn(fmt.Sprintf("key %q of secret/%s has a word that equals the username, and that word is left unchanged", name, s.Secret))
+	}
 	return nil
+}
+
+// describeKeys returns a phrase such as `the keys "a", "b"`.
+func describeKeys(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = strconv.Quote(name)
+	}
+	if len(names) == 1 {
+		return "the key " + quoted[0]
+	}
+	return "the keys " + strings.Join(quoted, ", ")
 }

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
@@ -142,6 +143,7 @@ func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) err
 		if err := s.login(ctx, s.plaintext); err != nil {
 			return err
 		}
+		s.verdicts[consumer.Login{Username: minted.Username, Password: s.plaintext}] = accepted
 		s.report("Logged in with the new password.")
 	}
 	return s.settle(ctx)

@@ -51,6 +51,7 @@ type account struct {
 type deployment struct {
 	secret, key string
 	annotations map[string]string
+	throughAPI  bool // its spec has no reference
 }
 
 type runningPod struct {
@@ -102,7 +103,11 @@ func (n *namespace) run(ctx context.Context, o Options) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	n.output, o.Progress = "", func(line string) { n.output += line + "\n" }
-	return Switch(ctx, &rest.Config{Host: "http://127.0.0.1", Transport: n, QPS: -1, ContentConfig: rest.ContentConfig{ContentType: "application/json"}}, o)
+	return Switch(ctx, configFor(n), o)
+}
+
+func configFor(server http.RoundTripper) *rest.Config {
+	return &rest.Config{Host: "http://127.0.0.1", Transport: server, QPS: -1, ContentConfig: rest.ContentConfig{ContentType: "application/json"}}
 }
 
 func (n *namespace) clone() *namespace {
@@ -128,6 +133,9 @@ func (d deployment) template() corev1.PodTemplateSpec {
 	c := corev1.Container{EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: secret}}}}
 	if d.key != "" {
 		c = corev1.Container{Env: []corev1.EnvVar{{ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: secret, Key: d.key}}}}}
+	}
+	if d.throughAPI {
+		c = corev1.Container{}
 	}
 	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: d.annotations}, Spec: corev1.PodSpec{Containers: []corev1.Container{c}}}
 }

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
@@ -18,7 +19,8 @@ import (
 type observation struct {
 	planner.Observation
 	secret           *corev1.Secret // its resourceVersion is empty if it does not exist
-	keys             layout
+	layout           layout
+	readKeys         sets.Set[string] // those that a pod or a workload reads from the Secret
 	rollback         rollback
 	podsVersion      string
 	credentials      [2]*v1alpha1.Credential
@@ -27,14 +29,14 @@ type observation struct {
 
 // observe reads the Secret first and last, and fails with a conflict if it has changed in between.
 func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
-	seen = &observation{workloadVersions: map[string]string{}}
+	seen = &observation{readKeys: sets.New[string](), workloadVersions: map[string]string{}}
 	if seen.secret, err = s.readSecret(ctx); err != nil {
 		return nil, err
 	}
 	if seen.Target, err = s.targetOf(seen.secret, &seen.rollback); err != nil {
 		return nil, err
 	}
-	seen.keys = s.layoutOf(seen.secret.Data, &seen.Target.Record)
+	seen.layout = s.layoutOf(seen.secret, &seen.Target.Record)
 	for i := range seen.credentials {
 		if seen.credentials[i], err = s.readLogin(ctx, i); err != nil {
 			return nil, err
@@ -79,7 +81,8 @@ func (s *switcher) observeWorkload(ctx context.Context, seen *observation, name 
 	case err != nil:
 		return err
 	default:
-		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object, seen.keys)), object.ResourceVersion
+		seen.noteReads(&object.Spec.Template.Spec)
+		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object, seen.layout.keys)), object.ResourceVersion
 	}
 	return nil
 }

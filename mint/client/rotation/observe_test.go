@@ -47,18 +47,3 @@ func TestEditedPassword(t *testing.T) {
 		assert.Equal(t, want, target.Modified, password)
 	}
 }
-
-func TestRolloutStatus(t *testing.T) {
-	const deployment = "{kind: Deployment, metadata: {generation: 2}, spec: {replicas: 1}, status: {%s}}"
-	for status, complete := range map[string]bool{
-		"observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1": true,
-		"observedGeneration: 1, replicas: 1, updatedReplicas: 1, availableReplicas: 1": false,
-		"observedGeneration: 2, replicas: 2, updatedReplicas: 1, availableReplicas: 1": false,
-		"observedGeneration: 2, replicas: 1, updatedReplicas: 1":                       false,
-	} {
-		var o workloadObject
-		require.NoError(t, yaml.Unmarshal(fmt.Appendf(nil, deployment, status), &o))
-		pending, _ := o.rollout()
-		assert.Equal(t, complete, pending == "", status)
-	}
-}

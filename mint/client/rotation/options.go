@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -62,6 +62,15 @@ type Options struct {
 	// RefusalCheck, if set, prepares a check that blocks until the engine refuses a password. It follows the revoke, if the run
 	// has seen the old password in the Secret.
 	RefusalCheck func(v1alpha1.CredentialSpec) (LoginFunc, error)
+	// TryLogin, if set, logs in once and reports whether the engine accepts the password. A *client.WaitError means that the
+	// engine has not decided. Any other error stops the run, which first calls it before any change.
+	TryLogin func(ctx context.Context, login v1alpha1.CredentialSpec, password string) (accepted bool, err error)
+	// SessionCheck, if set, prepares a query for the connections to a credential's database. The run warns of those that a
+	// mint or a revoke affects. It ignores an error of SessionCheck, unless WaitForSessions is set.
+	SessionCheck func(v1alpha1.CredentialSpec) (SessionFunc, error)
+	// WaitForSessions delays the revoke until the old login has no connection, and refuses to mint a login that has one. It
+	// requires SessionCheck, and has no effect with Leaked.
+	WaitForSessions bool
 	// DryRun runs all checks and changes nothing.
 	DryRun bool
 	// Progress receives one line per step. Lines never contain a password, but may quote the server.
@@ -70,6 +79,11 @@ type Options struct {
 
 // A LoginFunc blocks until the engine accepts the password or, for Options.RefusalCheck, refuses it.
 type LoginFunc func(ctx context.Context, password string) error
+
+// A SessionFunc describes the client of each open connection of a user, except its own. It may log in with any of the
+// passwords, which are indexed by username. If the engine does not show the connections to those logins, its error wraps
+// errors.ErrUnsupported.
+type SessionFunc func(ctx context.Context, username string, passwords map[string]string) (clients []string, err error)
 
 func invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
@@ -91,15 +105,19 @@ func (o Options) validate() error {
 		return invalid("the leaked login must be %s or %s", o.Credentials[0], o.Credentials[1])
 	case o.Leaked != "" && (o.Abort || o.IfOlder > 0):
 		return invalid("--leaked must not be combined with --abort or --if-older")
+	case o.WaitForSessions && o.SessionCheck == nil:
+		return invalid("--wait-for-sessions requires --address")
 	case o.URI == nil:
 		return nil
-	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil, len(annotation.EmbeddedLogins(o.URI.String())) > 0:
+	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil, loginParameter.MatchString(o.URI.String()):
 		return invalid("the URI must be SCHEME://HOST[:PORT][/DATABASE], without a username or password")
 	case len(validation.IsConfigMapKey(o.URIKey)) > 0, o.URIKey == corev1.BasicAuthUsernameKey, o.URIKey == corev1.BasicAuthPasswordKey:
 		return invalid("the URI key must be a valid Secret key other than username and password")
 	}
 	return nil
 }
+
+var loginParameter = regexp.MustCompile(`(?i)[?&](?:user(?:name)?|password)=[^&#]`)
 
 func application(credential string) string {
 	return credential[:strings.LastIndex(credential, ".")+1]

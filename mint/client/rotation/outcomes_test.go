@@ -25,7 +25,9 @@ func TestSwitchOutcomes(t *testing.T) {
 		return editing(func(s *corev1.Secret) { s.Annotations[key] = "true" })
 	}
 	copied := annotated("reflector.v1.k8s.emberstack.com/reflection-allowed")
-	unknownKey := editing(func(s *corev1.Secret) { s.Data["config"] = append([]byte("secret: "), s.Data["password"]...) })
+	unknownKey := editing(func(s *corev1.Secret) {
+		s.Data["config"] = append([]byte("account: green\nsecret: "), s.Data["password"]...)
+	})
 	copySecret := func(n *namespace) {
 		n.edit("copy", func(s *corev1.Secret) { n.secrets["orders-db"].DeepCopyInto(s) })
 	}
@@ -51,7 +53,6 @@ func TestSwitchOutcomes(t *testing.T) {
 	}
 	nothing := func(*namespace) {}
 	deleted := func(n *namespace) { n.remove("orders") }
-	manual := func(o *Options) { o.IfOlder = 0 }
 	alsoGone := func(o *Options) { o.Restart = append(o.Restart, Workload{"deployment", "gone"}) }
 	with := func(changes ...func(*Options)) Options { return scheduled("orders", changes...) }
 

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
@@ -20,10 +20,8 @@ import (
 
 // preflight sends every request of the plan as a dry run, and prints its warnings.
 func (s *switcher) preflight(ctx context.Context, seen *observation, plan *planner.Plan) error {
-	if plan.Mint != "" || plan.ThenMint != "" {
-		if err := s.checkKeys(seen); err != nil {
-			return err
-		}
+	if err := s.checkKeys(seen, plan); err != nil {
+		return err
 	}
 	if err := s.checkTarget(ctx, seen); err != nil {
 		return err
@@ -77,25 +75,29 @@ func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *pla
 		}
 	}
 	switch {
+	case plan.Stored == "" && plan.Mint != "" && s.TryLogin != nil:
+		return s.tryBeforeMint(ctx, seen)
 	case plan.Stored == "":
 		return nil
 	case plan.Restore:
-		return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), seen.rollback.Data[corev1.BasicAuthPasswordKey])
+		return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), consumer.Data(seen.rollback.Data).Login().Password)
 	}
-	return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), seen.secret.Data[corev1.BasicAuthPasswordKey])
+	return s.checkStoredLogin(ctx, s.credential(seen, plan.Stored), seen.layout.logins[0].Password)
 }
 
 // storedLoginTimeout is short, because the password in the Secret should already work.
 const storedLoginTimeout = 30 * time.Second
 
-func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credential, stored []byte) error {
+func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credential, stored string) error {
 	login, err := s.LoginCheck(held.Spec)
 	if err != nil {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, storedLoginTimeout)
 	defer cancel()
-	err = login(limited, string(stored))
+	if err = login(limited, stored); err == nil {
+		s.verdicts[consumer.Login{Username: held.Spec.Username, Password: stored}] = accepted
+	}
 	const failed = "cannot log in as %s with the password in secret/%s: %v"
 	switch unfinished, ok := errors.AsType[*client.WaitError](err); {
 	case ctx.Err() != nil:
@@ -108,8 +110,7 @@ func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credenti
 }
 
 func (s *switcher) checkTarget(ctx context.Context, seen *observation) error {
-	placeholder := s.data("dry-run", "dry-run")
-	if _, err := s.writeTarget(ctx, seen.secret, seen.Target.Record, true, placeholder, metav1.DryRunAll); err != nil || seen.secret.ResourceVersion != "" {
+	if _, err := s.writeTarget(ctx, seen, seen.Target.Record, true, s.data(placeholder, placeholder), metav1.DryRunAll); err != nil || seen.secret.ResourceVersion != "" {
 		return err
 	}
 	// A new Secret is created and then updated. NotFound proves that the update is authorized.
@@ -132,9 +133,13 @@ func (s *switcher) describe(seen *observation, step *planner.Step) {
 	}
 	if plan.Mint != "" {
 		s.report("Would mint %s and write it to secret/%s.", plan.Mint, s.Secret)
+		s.report("Would update %s.", describeKeys(seen.layout.keys.Names(consumer.Key.HoldsLogin)))
 	}
 	for _, name := range plan.Restart {
 		s.report("Would restart %s.", name)
+	}
+	if plan.Revoke != "" && s.WaitForSessions && s.Leaked == "" {
+		s.report("Would wait until %s has no connection.", plan.Revoke)
 	}
 	if plan.Revoke != "" {
 		s.report("Would revoke %s.", plan.Revoke)

@@ -11,7 +11,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -22,7 +21,7 @@ import (
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
@@ -31,8 +30,9 @@ import (
 // mint server's cache.
 const maxFailures = 8
 
-// maxInitialFailures limits the failed reads of a run that has not begun, and so loses nothing if it stops.
-const maxInitialFailures = 3
+// initialPatience limits the retries of a run that has not begun, and so loses nothing if it stops. It outlasts a restart
+// of the mint server.
+const initialPatience = time.Minute
 
 // A switcher is one run.
 type switcher struct {
@@ -49,8 +49,11 @@ type switcher struct {
 	reported  map[string]bool     // summaries and warnings, which a repeated step must not print again
 	began     bool                // its first checks have passed
 
-	known   map[passwordKey]string // the passwords that it has seen in the Secret
-	refused passwordKey            // the last one that the engine has refused
+	known    map[passwordKey]string // the passwords that it has seen in the Secret
+	refused  passwordKey            // the last one that the engine has refused
+	verdicts map[consumer.Login]verdict
+
+	listSessions SessionFunc // nil if the engine cannot be asked
 
 	podsAtWrite sets.Set[types.UID] // those that existed when it wrote the Secret; nil if unknown
 }
@@ -80,9 +83,10 @@ func newSwitcher(config *rest.Config, o Options) (*switcher, error) {
 		return nil, err
 	}
 	s := &switcher{Options: o, secrets: core.Secrets(o.Namespace), pods: core.Pods(o.Namespace), reported: map[string]bool{}, known: map[passwordKey]string{}}
+	s.verdicts = map[consumer.Login]verdict{}
 	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
 		Secret: o.Secret, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
-		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder,
+		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder, WaitForSessions: o.WaitForSessions,
 	}}
 	if s.objects, err = dynamic.NewForConfig(config); err != nil {
 		return nil, err
@@ -112,7 +116,7 @@ func (s *switcher) warn(warnings ...string) {
 
 // advance observes until the planner has a step other than waiting, and takes it.
 func (s *switcher) advance(ctx context.Context) (done bool, err error) {
-	failures, initialFailures := 0, 0
+	failures, start := 0, time.Now()
 	var fatal, unavailable error
 	err = client.Poll(ctx, time.Second, nil, func(ctx context.Context) (string, error) {
 		seen, step, err := s.decide(ctx)
@@ -123,7 +127,7 @@ func (s *switcher) advance(ctx context.Context) (done bool, err error) {
 		s.began = s.began || err == nil
 		switch unavailable = nil; {
 		case client.IsTransient(err):
-			if initialFailures++; !s.began && initialFailures == maxInitialFailures {
+			if !s.began && time.Since(start) >= initialPatience {
 				fatal = err
 				return "", nil
 			}
@@ -167,7 +171,15 @@ func (s *switcher) decide(ctx context.Context) (*observation, planner.Step, erro
 		return nil, planner.Step{}, err
 	}
 	s.rememberPasswords(seen)
+	seen.Target.StaleKeys = s.staleKeys(seen)
+	if err := s.prepareSessionCheck(seen); err != nil {
+		return nil, planner.Step{}, err
+	}
 	step := s.run.Next(&seen.Observation)
+	for step.Action == planner.Ask {
+		seen.Logins[step.Login].Sessions = s.askSessions(ctx, seen, step.Login)
+		step = s.run.Next(&seen.Observation)
+	}
 	switch {
 	case step.Action == planner.Stop:
 		return nil, step, errorOf(step.Problem)
@@ -196,23 +208,37 @@ func errorOf(p *planner.Problem) error {
 	return errors.New(p.Text)
 }
 
-// take sends the requests of a step.
-func (s *switcher) take(ctx context.Context, seen *observation, step *planner.Step) (err error) {
-	s.warn(step.Warnings...)
-	if step.Revoked != "" {
-		if err := s.confirmRevoke(ctx, s.credential(seen, step.Revoked), seen.Target.Previous); err != nil {
+// consultEngine does what a step needs of the database before it sends its requests.
+func (s *switcher) consultEngine(ctx context.Context, seen *observation, step *planner.Step) error {
+	if step.Action == planner.Write || step.Action == planner.Revoke {
+		if err := s.tryOldPassword(ctx, seen); err != nil {
 			return err
 		}
 	}
+	replacesPassword := step.Action == planner.Mint && seen.Logins[step.Login].Issued
+	if replacesPassword || step.Action == planner.Revoke {
+		s.reportSessions(ctx, seen, step.Login)
+	}
+	if step.Revoked == "" {
+		return nil
+	}
+	return s.confirmRevoke(ctx, s.credential(seen, step.Revoked), seen.Target.Previous)
+}
+
+// take sends the requests of a step.
+func (s *switcher) take(ctx context.Context, seen *observation, step *planner.Step) (err error) {
+	s.warn(step.Warnings...)
+	if err := s.consultEngine(ctx, seen, step); err != nil {
+		return err
+	}
+	var writtenKeys []string
 	switch step.Action {
 	case planner.Write, planner.Mint:
-		_, err = s.writeTarget(ctx, seen.secret, step.Record, step.Rollback, nil)
+		_, err = s.writeTarget(ctx, seen, step.Record, step.Rollback, nil)
 	case planner.Publish:
-		err = s.publish(ctx, seen, step)
+		writtenKeys, err = s.publish(ctx, seen, step)
 	case planner.Restore:
-		data := seen.keys.rewrite(seen.secret.Data, annotation.LoginOf(seen.rollback.Data)) // for keys that were added since
-		maps.Copy(data, seen.rollback.Data)
-		_, err = s.writeTarget(ctx, seen.secret, step.Record, false, data)
+		writtenKeys, err = s.restore(ctx, seen, step)
 	case planner.Restart:
 		// The resourceVersion keeps a stalled run from undoing the restart of a later switch.
 		err = s.annotateTemplate(ctx, step.Workload, seen.workloadVersions[step.Workload], step.Record.Token())
@@ -225,6 +251,9 @@ func (s *switcher) take(ctx context.Context, seen *observation, step *planner.St
 	s.run = step.Then
 	for _, line := range step.Report {
 		s.report("%s", line)
+	}
+	if len(writtenKeys) > 0 {
+		s.report("Updated %s.", describeKeys(writtenKeys))
 	}
 	if step.Plan != nil && step.Plan.NotDue {
 		s.reportNotDue(seen, step)

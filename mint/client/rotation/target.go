@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
@@ -35,8 +37,8 @@ type rollback struct {
 	MintID string            `json:"mintID"`
 	Data   map[string][]byte `json:"data"`
 	Digest string            `json:"digest,omitempty"`
-	// Revoking replaces the other fields once an abort is impossible. It is the password of the record's Previous, kept so that
-	// a resumed run can confirm the revoke. Without a MintID, no release restores it.
+	// Revoking replaces the other fields if an abort is impossible from the start. It is the password of the record's Previous,
+	// kept so that a resumed run can confirm the revoke. Without a MintID, no release restores it.
 	Revoking   []byte `json:"revoking,omitempty"`
 	RevokingID string `json:"revokingID,omitempty"`
 }
@@ -72,11 +74,7 @@ func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Targe
 	writer, writtenAt := passwordWriter(secret)
 	t := planner.Target{Username: string(secret.Data[corev1.BasicAuthUsernameKey]), HasPassword: len(password) > 0, PasswordAt: writtenAt}
 	t.Copied = annotation.Copied(secret.Annotations)
-	if owner := metav1.GetControllerOf(secret); owner != nil {
-		t.Controller = "the " + owner.Kind + " " + owner.Name
-	} else if annotation.IsCopy(secret.Annotations) {
-		t.Controller = "the controller that copies it from another Secret"
-	}
+	t.Controller = consumer.Writer(secret)
 	if text, found := secret.Annotations[stateAnnotation]; found {
 		switch err := json.Unmarshal([]byte(text), &t.Record); {
 		case t.Version > stateVersion:
@@ -90,7 +88,8 @@ func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Targe
 		if json.Unmarshal(text, saved) == nil {
 			t.Rollback = &planner.Rollback{MintID: saved.MintID, Username: string(saved.Data[corev1.BasicAuthUsernameKey]), Digest: saved.Digest}
 		}
-		if saved.Revoking != nil && t.Unfinished() {
+		spent := saved.Revoking != nil || t.Committed
+		if spent && t.Unfinished() {
 			t.Rollback = nil
 		}
 	}
@@ -118,57 +117,83 @@ func hasLogin(uri, username, password string) bool {
 	return err == nil && parsed.User.String() == url.UserPassword(username, password).String()
 }
 
-// publish writes the new login to the Secret and releases the claim, in one update.
-func (s *switcher) publish(ctx context.Context, seen *observation, step *planner.Step) (err error) {
-	if err := s.checkKeys(seen); err != nil {
-		return err
-	}
+// publish writes the new login to the Secret and releases the claim, in one update. It returns the keys that it wrote.
+func (s *switcher) publish(ctx context.Context, seen *observation, step *planner.Step) (keys []string, err error) {
 	record := step.Record
 	record.Digest = digest(record.Active.ID, []byte(s.plaintext))
-	data := seen.keys.rewrite(seen.secret.Data, annotation.Login{Username: record.Active.Username, Password: s.plaintext})
-	maps.Copy(data, s.data(record.Active.Username, s.plaintext))
+	data, err := s.publishedData(seen, consumer.Login{Username: record.Active.Username, Password: s.plaintext})
+	if err != nil {
+		return nil, err
+	}
+	keys = slices.Sorted(maps.Keys(data))
 	if step.Rollback {
 		saved := rollback{MintID: record.Active.ID, Data: map[string][]byte{}, Digest: seen.Target.Digest}
 		for key := range data {
 			saved.Data[key] = seen.secret.Data[key]
 		}
 		if data[rollbackKey], err = json.Marshal(saved); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	written, err := s.writeTarget(ctx, seen.secret, record, step.Rollback, data)
+	written, err := s.writeTarget(ctx, seen, record, step.Rollback, data)
 	if err == nil && !s.run.Restarts() { // no token will tell the pods apart
 		s.podsAtWrite = s.listPodsAt(ctx, written.ResourceVersion, seen.podsVersion)
 	}
-	return err
+	return keys, err
+}
+
+// restore puts the previous login back, and returns the keys that it wrote.
+func (s *switcher) restore(ctx context.Context, seen *observation, step *planner.Step) (keys []string, err error) {
+	data, err := s.restoredData(seen)
+	if err != nil {
+		return nil, err
+	}
+	_, err = s.writeTarget(ctx, seen, step.Record, false, data)
+	return slices.Sorted(maps.Keys(data)), err
 }
 
 // writeTarget stores the record and merges data into the Secret, provided that the Secret is unchanged since it was read.
-// A nil value removes its key.
-func (s *switcher) writeTarget(ctx context.Context, secret *corev1.Secret, record planner.Record, keepRollback bool, data map[string][]byte, dryRun ...string) (*corev1.Secret, error) {
+// A nil value removes its key. Without keepRollback, no abort is possible afterwards.
+func (s *switcher) writeTarget(ctx context.Context, seen *observation, record planner.Record, keepRollback bool, data map[string][]byte, dryRun ...string) (*corev1.Secret, error) {
+	secret := seen.secret.DeepCopy()
+	if secret.Data == nil {
+		secret.Data = map[string][]byte{}
+	}
+	for key, value := range data {
+		secret.Data[key] = value
+		if value == nil {
+			delete(secret.Data, key)
+		}
+	}
+	if !keepRollback {
+		if err := s.retireRollback(secret.Data, &seen.rollback, &record); err != nil {
+			return nil, err
+		}
+	}
 	record.Version = stateVersion
+	record.PreviousDigest = seen.Target.DigestOf(record.Previous)
+	record.PreviousWorked = record.Revoke && s.verdicts[s.knownLogin(record.Previous)] == accepted
 	text, err := json.Marshal(record)
 	if err != nil {
 		return nil, err
 	}
-	secret = secret.DeepCopy()
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, stateAnnotation, string(text))
-	if secret.Data == nil {
-		secret.Data = map[string][]byte{}
-	}
-	maps.Copy(secret.Data, data)
-	maps.DeleteFunc(secret.Data, func(key string, _ []byte) bool {
-		value, given := data[key]
-		return given && value == nil || key == rollbackKey && !keepRollback
-	})
-	if awaitsRevoke := record.Revoke && !keepRollback; awaitsRevoke && s.canCheckRefusal(record.Previous) {
-		saved := rollback{RevokingID: record.Previous.ID, Revoking: []byte(s.known[keyOf(record.Previous)])}
-		if secret.Data[rollbackKey], err = json.Marshal(saved); err != nil {
-			return nil, err
-		}
-	}
 	if secret.ResourceVersion == "" {
 		return s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
 	}
 	return s.secrets.Update(ctx, secret, metav1.UpdateOptions{FieldManager: fieldManager, DryRun: dryRun})
+}
+
+// retireRollback makes an abort impossible. While the revoke is outstanding, the old password stays in the Secret, so that a
+// resumed run can list its connections and confirm its refusal.
+func (s *switcher) retireRollback(data map[string][]byte, saved *rollback, record *planner.Record) (err error) {
+	record.Committed = record.Revoke && saved.MintID != "" && saved.MintID == record.Active.ID
+	switch {
+	case record.Committed:
+	case record.Revoke && s.canCheckRefusal(record.Previous):
+		data[rollbackKey], err = json.Marshal(rollback{RevokingID: record.Previous.ID, Revoking: []byte(s.known[keyOf(record.Previous)])})
+	default:
+		delete(data, rollbackKey)
+	}
+	return err
 }

@@ -8,14 +8,13 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
@@ -48,53 +47,13 @@ func names(workloads []Workload) (texts []string) {
 	return texts
 }
 
-// workloadObject is the union of the fields that are needed from the three kinds.
-type workloadObject struct {
-	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata"`
-
-	Spec struct {
-		Replicas       int32                            `json:"replicas"`
-		Paused         bool                             `json:"paused"`
-		Selector       *metav1.LabelSelector            `json:"selector"`
-		Template       corev1.PodTemplateSpec           `json:"template"`
-		UpdateStrategy appsv1.StatefulSetUpdateStrategy `json:"updateStrategy"`
-	} `json:"spec"`
-	Status struct {
-		appsv1.DeploymentStatus `json:",inline"`
-
-		DesiredNumberScheduled int32 `json:"desiredNumberScheduled"`
-		UpdatedNumberScheduled int32 `json:"updatedNumberScheduled"`
-		NumberAvailable        int32 `json:"numberAvailable"`
-	} `json:"status"`
-}
-
-// rollout returns why the rollout is incomplete, or "".
-func (o *workloadObject) rollout() (pending string, failed bool) {
-	status := o.Status
-	if status.ObservedGeneration < o.Generation {
-		return "the rollout has not started", false
-	}
-	for _, c := range status.Conditions {
-		failed = failed || c.Type == appsv1.DeploymentProgressing && c.Reason == "ProgressDeadlineExceeded"
-	}
-	desired, updated, available := o.Spec.Replicas, status.UpdatedReplicas, status.AvailableReplicas
-	if o.Kind == "DaemonSet" {
-		desired, updated, available = status.DesiredNumberScheduled, status.UpdatedNumberScheduled, status.NumberAvailable
-	}
-	if updated < desired || available < desired || status.Replicas > updated {
-		return fmt.Sprintf("the rollout is incomplete (%d desired, %d updated, %d available)", desired, updated, available), failed
-	}
-	return "", failed
-}
-
 // resource returns the client for a workload's KIND/NAME, and its name.
 func (s *switcher) resource(workload string) (dynamic.ResourceInterface, string) {
 	kind, name, _ := strings.Cut(workload, "/")
 	return s.objects.Resource(appsv1.SchemeGroupVersion.WithResource(kind + "s")).Namespace(s.Namespace), name
 }
 
-func (s *switcher) readWorkload(ctx context.Context, workload string) (*workloadObject, error) {
+func (s *switcher) readWorkload(ctx context.Context, workload string) (*consumer.Workload, error) {
 	if _, err := ParseWorkload(workload); err != nil { // it may come from the Secret's annotation
 		return nil, err
 	}
@@ -103,8 +62,7 @@ func (s *switcher) readWorkload(ctx context.Context, workload string) (*workload
 	if err != nil {
 		return nil, err
 	}
-	o := &workloadObject{}
-	return o, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, o)
+	return consumer.WorkloadOf(object)
 }
 
 // restartAnnotation is the pod annotation that holds the ID of the mint. Each Secret has its own key, so that a workload
@@ -128,16 +86,13 @@ func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersi
 	return err
 }
 
-func (s *switcher) workloadOf(name string, o *workloadObject, keys layout) planner.Workload {
-	strategy := o.Spec.UpdateStrategy
-	partitioned := strategy.RollingUpdate != nil && strategy.RollingUpdate.Partition != nil && *strategy.RollingUpdate.Partition > 0
-	use := keys.usage(secretReads(&o.Spec.Template.Spec)[s.Secret])
+func (s *switcher) workloadOf(name string, o *consumer.Workload, keys consumer.Keys) planner.Workload {
+	template := &o.Spec.Template
+	use := s.usageOf(&template.ObjectMeta, &template.Spec, keys)
 	w := planner.Workload{
-		Name: name, Token: o.Spec.Template.Annotations[restartAnnotation(s.Secret)], Reads: use.reads(), OnlyPassword: use.onlyPassword(),
-		Paused: o.Spec.Paused, Manual: partitioned || strategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
+		Name: name, Token: template.Annotations[restartAnnotation(s.Secret)], Paused: o.Spec.Paused, Manual: o.Manual(),
+		Reads: use.Reads(), Containers: use.containers(), OtherLogin: use.otherLogin,
 	}
-	if w.Rollout, w.Failed = o.rollout(); w.Failed && w.Rollout == "" {
-		w.Rollout = "the rollout exceeded its progress deadline"
-	}
+	w.Rollout, w.Failed = o.Rollout()
 	return w
 }

@@ -100,7 +100,7 @@ func TestSwitchHolders(t *testing.T) {
 	inNewApplication(t, "a workload that reads only the password", func(t *testing.T, a *application) {
 		a.patchDeployment(fmt.Sprintf(`[{"op":"remove","path":"/spec/template/spec/containers/0/envFrom"},
 			{"op":"add","path":"/spec/template/spec/containers/0/env","value":[{"name":"P","valueFrom":{"secretKeyRef":{"name":"%s-db","key":"password"}}}]}]`, a.name))
-		a.run(nil, "--dry-run").require(t, 0, "but not the username").require(t, 0, "deployment/"+a.name+" is not healthy")
+		assert.Zero(t, a.run(nil).require(t, 2, "the container app of deployment/"+a.name+" reads the password but not the username").writes)
 	})
 }
 

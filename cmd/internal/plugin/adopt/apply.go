@@ -237,7 +237,7 @@ func (a *Adopter) pendingMove(ctx context.Context, p *Plan, workload *object) (s
 		if c.reads(p.cluster.ownerSecret) {
 			return "", fmt.Errorf("the change to %s was reverted", describe(workload))
 		}
-		if pending := pendingRollout(c.object); pending != "" {
+		if pending := c.pendingRollout(); pending != "" {
 			return describe(workload) + ": " + pending, nil
 		}
 	}

@@ -11,15 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 )
 
 const (
 	usernameKey = corev1.BasicAuthUsernameKey
 	passwordKey = corev1.BasicAuthPasswordKey
 )
-
-// allKeys stands for the keys of a reference that names none.
-const allKeys = "*"
 
 func dataOf(secret *corev1.Secret) map[string][]byte {
 	if secret == nil {
@@ -30,18 +28,37 @@ func dataOf(secret *corev1.Secret) map[string][]byte {
 
 func holdsLogin(secret *corev1.Secret) bool { return len(dataOf(secret)[passwordKey]) > 0 }
 
+// rewrittenKeys returns each key of the owner's Secret, with another login in place of the owner's.
+func rewrittenKeys(source *corev1.Secret, next consumer.Login) consumer.Keys {
+	data := consumer.DataOf(source)
+	keys := data.Rewrite(data.Login(), next)
+	for name, value := range source.Data {
+		if _, related := keys[name]; !related {
+			keys[name] = consumer.Key{Value: value}
+		}
+	}
+	return keys
+}
+
+// placeholderLogin stands for the login of a Secret that has none yet.
+var placeholderLogin = consumer.Login{Username: "username", Password: "password"}
+
 // missingKeys returns the keys that only the owner's Secret has, with the target's login in place of the owner's. It omits
 // those that cannot be rewritten, and names them.
-func missingKeys(source, target map[string][]byte) (missing map[string][]byte, uncertain []string) {
+func missingKeys(source *corev1.Secret, target consumer.Data) (missing map[string][]byte, uncertain []string) {
 	missing = map[string][]byte{}
-	for _, key := range slices.Sorted(maps.Keys(source)) {
-		if _, exists := target[key]; exists || key == usernameKey || key == passwordKey {
-			continue
-		}
-		if value, content := annotation.LoginOf(source).Replace(source, key, annotation.LoginOf(target)); content == annotation.KeyUncertain {
-			uncertain = append(uncertain, key)
-		} else {
-			missing[key] = value
+	next := target.Login()
+	if next.Password == "" {
+		next = placeholderLogin
+	}
+	keys := rewrittenKeys(source, next)
+	for _, name := range slices.Sorted(maps.Keys(keys)) {
+		switch _, exists := target[name]; {
+		case exists, consumer.IsStandardKey(name):
+		case keys[name].Uncertain:
+			uncertain = append(uncertain, name)
+		default:
+			missing[name] = keys[name].Value
 		}
 	}
 	return missing, uncertain
@@ -50,17 +67,23 @@ func missingKeys(source, target map[string][]byte) (missing map[string][]byte, u
 // planKeys leaves a Secret that already rotates alone until a client needs more keys, because the image of 0.5.0 refuses them.
 func (p *Plan) planKeys() {
 	old, target := p.cluster.ownerSecret, dataOf(p.state.target)
-	missing, uncertain := missingKeys(p.state.source.Data, target)
+	missing, uncertain := missingKeys(p.state.source, target)
 	for _, key := range uncertain {
 		p.note("the key %q of secret/%s is not copied, because it may hold the login and cannot be rewritten", key, old)
+	}
+	sourceKeys := rewrittenKeys(p.state.source, placeholderLogin)
+	for _, key := range slices.Sorted(maps.Keys(missing)) {
+		if sourceKeys[key].Word {
+			p.note("the key %q of secret/%s has a word that equals the owner's name, and that word is copied unchanged", key, old)
+		}
 	}
 	needed := slices.ContainsFunc(p.clients, func(c client) bool {
 		return c.reads(old) || slices.ContainsFunc(c.keys(p.Secret), func(key string) bool { return missing[key] != nil })
 	})
 	rotates := p.cronJob() != nil && len(target) > 2
 	if len(missing) > 0 && (needed || !rotates) {
-		if image := p.state.installation.pod.Containers[0].Image; strings.Contains(image, ":0.5.") {
-			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", image)
+		if installed := p.state.installation; installed.isBefore(rewritesKeysSince) {
+			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", installed.image())
 		}
 		p.add(Step{action: copyKeys}, "Copy the other keys of secret/%s, with the new login: %s", old, strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}
@@ -75,44 +98,33 @@ func (a *Adopter) copyKeys(ctx context.Context, source *corev1.Secret) error {
 	if !holdsLogin(target) {
 		return fmt.Errorf("secret/%s has lost its login", a.Secret)
 	}
-	missing, _ := missingKeys(source.Data, target.Data)
+	missing, _ := missingKeys(source, target.Data)
 	maps.Copy(target.Data, missing)
 	_, err = secrets.Update(ctx, target, metav1.UpdateOptions{FieldManager: fieldManager})
 	return err
 }
 
-// content returns what a key of the new Secret holds once the plan is applied.
-func (p *Plan) content(key string) annotation.KeyContent {
-	data := dataOf(p.state.target)
-	if key == allKeys {
-		return annotation.KeyConnection
+// plannedKeys returns what each key of the new Secret holds once the plan is applied.
+func (p *Plan) plannedKeys() consumer.Keys {
+	keys := rewrittenKeys(p.state.source, placeholderLogin)
+	if target := p.state.target; target != nil {
+		maps.Copy(keys, rewrittenKeys(target, placeholderLogin))
 	}
-	if data[key] == nil {
-		data = p.state.source.Data
-	}
-	return annotation.LoginOf(data).Find(data, key)
+	keys[usernameKey], keys[passwordKey] = consumer.Key{Username: true}, consumer.Key{Password: true}
+	return keys
 }
 
 // checkKeys returns the reasons why a client could not log in with the new Secret.
 func (p *Plan) checkKeys(c client) (problems []string) {
 	old := p.cluster.ownerSecret
-	_, uncertain := missingKeys(p.state.source.Data, dataOf(p.state.target))
+	_, uncertain := missingKeys(p.state.source, dataOf(p.state.target))
 	for _, key := range uncertain {
-		if slices.Contains(c.keys(old, p.Secret), key) || slices.Contains(c.keys(old), allKeys) {
-			problems = append(problems, fmt.Sprintf("it reads the key %q, which cannot be rewritten with certainty: %s", key, annotation.UncertainKeyRemedy))
+		if slices.Contains(c.keys(old, p.Secret), key) || slices.Contains(c.keys(old), consumer.AllKeys) {
+			problems = append(problems, fmt.Sprintf("it reads the key %q, which cannot be rewritten with certainty: %s", key, consumer.UncertainKeyRemedy))
 		}
 	}
-	for _, container := range c.containers {
-		reads := map[annotation.KeyContent]bool{}
-		for _, key := range c.containerKeys(container.Name, old, p.Secret) {
-			reads[p.content(key)] = true
-			if key == allKeys {
-				reads[annotation.KeyUsername], reads[annotation.KeyPassword] = true, true
-			}
-		}
-		if reads[annotation.KeyUsername] != reads[annotation.KeyPassword] {
-			problems = append(problems, fmt.Sprintf("the container %s must read both username and password, because both change", container.Name))
-		}
+	for _, container := range p.plannedKeys().Usage(c.readsOf(old, p.Secret)).Unpaired {
+		problems = append(problems, fmt.Sprintf("the container %s must read both username and password, because both change", container))
 	}
 	return problems
 }
@@ -126,8 +138,9 @@ func isForeign(target, source *corev1.Secret, credentials [2]string) bool {
 		named := annotation.SwitchedCredentials(record)
 		return len(named) == 0 || slices.ContainsFunc(named, func(name string) bool { return !slices.Contains(credentials[:], name) })
 	}
+	sourceKeys := rewrittenKeys(source, placeholderLogin)
 	for key, value := range target.Data {
-		if string(value) != string(source.Data[key]) || annotation.LoginOf(source.Data).Find(source.Data, key) != annotation.KeyUnrelated {
+		if string(value) != string(source.Data[key]) || sourceKeys[key].HoldsLogin() {
 			return true
 		}
 	}

@@ -57,7 +57,7 @@ func TestCopiedKeys(t *testing.T) {
 	t.Run("a switch recreated the Secret", func(t *testing.T) {
 		w.target.Data = map[string][]byte{"username": []byte("blue"), "password": []byte("minted")}
 		assert.Contains(t, w.actions(), copyKeys)
-		w.source.Data["dsn"] = []byte("app/" + ownerPassword)
+		w.source.Data["dsn"] = []byte("app|" + ownerPassword)
 		assert.Contains(t, w.notes(), `the key "dsn" of secret/orders-app is not copied`)
 
 		w.target.Namespace, w.target.Name = "shop", "orders-db"

@@ -147,6 +147,7 @@ func (a *Adopter) readInstallation(ctx context.Context) (i installation, err err
 			return i, err
 		}
 		if i.pod = workload.Spec.Template.Spec; i.pod.ServiceAccountName == i.identities.Mint {
+			i.chartVersion = o.GetLabels()[versionLabel]
 			return i, nil
 		}
 	}

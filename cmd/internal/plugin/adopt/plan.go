@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 )
 
@@ -239,7 +239,7 @@ func (p *Plan) planAccountSet() {
 
 func (p *Plan) planSecret() {
 	target := p.state.target
-	if target != nil && (metav1.GetControllerOf(target) != nil || annotation.IsCopy(target.Annotations)) {
+	if target != nil && consumer.Writer(target) != "" {
 		p.obstacle("a controller writes secret/%s and would revert each rotation: choose a name with --to-secret", p.Secret)
 	}
 	if target != nil && !holdsLogin(target) {
@@ -267,7 +267,7 @@ func (p *Plan) checkClients() (workloads []client) {
 			continue
 		}
 		problems := p.checkKeys(c)
-		immovable := whyImmovable(c.object)
+		immovable := c.whyImmovable()
 		switch {
 		case c.GetDeletionTimestamp() != nil:
 			continue
@@ -311,7 +311,7 @@ func (p *Plan) planRotation(workloads []client) error {
 			continue
 		}
 		restarted = append(restarted, w.object)
-		unconfirmed := cronJob == nil && pendingRollout(w.object) != ""
+		unconfirmed := cronJob == nil && w.pendingRollout() != ""
 		if len(operations) > 0 || unconfirmed || podReading(p.clients, w.object, old) != nil {
 			p.add(Step{action: awaitRollout, object: w.object}, "Wait for the rollout of %s", describe(w.object))
 		}
@@ -338,7 +338,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 		purpose := ""
 		if want.GetKind() == "CronJob" {
 			schedule, timeZone := p.timing()
-			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.installation.pod.Containers[0].Image)
+			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.installation.image())
 		}
 		switch have := p.state.find(want.GetKind(), want.GetName()); {
 		case have == nil:
@@ -353,6 +353,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 	for _, secret := range p.state.installation.pod.ImagePullSecrets {
 		p.Notes = append(p.Notes, fmt.Sprintf("the CronJob needs the image pull Secret %s in %s", secret.Name, p.Namespace))
 	}
+	p.noteUnseenSessions()
 	err = p.planDeclaration(copied || !hasClients)
 	p.planTrial()
 	return err

@@ -139,7 +139,7 @@ func TestObstacles(t *testing.T) {
 	}
 	withDSN := func(podSpec string) func(*world) {
 		return func(w *world) {
-			w.source.Data["dsn"] = []byte("app/" + ownerPassword + "@orders-rw/app")
+			w.source.Data["dsn"] = []byte("app|" + ownerPassword + "@orders-rw/app")
 			w.addClient("Deployment", "web", podSpec)
 		}
 	}
@@ -424,18 +424,6 @@ func TestInterruptedGrant(t *testing.T) {
 		w.put(o)
 	}
 	assert.NotEqual(t, grant, w.plan().Steps[0].action)
-}
-
-func TestPendingRollout(t *testing.T) {
-	for status, complete := range map[string]bool{
-		"observedGeneration: 1, updatedReplicas: 2, availableReplicas: 2": false,
-		"observedGeneration: 2, updatedReplicas: 1, availableReplicas: 2": false,
-		"observedGeneration: 2, updatedReplicas: 2, availableReplicas: 1": false,
-		"observedGeneration: 2, updatedReplicas: 2, availableReplicas: 2": true,
-	} {
-		o := newWorld(t).parse("{kind: Deployment, metadata: {generation: 2}, spec: {replicas: 2}, status: {" + status + "}}")
-		assert.Equal(t, complete, pendingRollout(o) == "", status)
-	}
 }
 
 func TestOwnerSettings(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 )
 
 func (p *Plan) planRoles() error {
@@ -91,14 +91,16 @@ func (p *Plan) noteDefaultDatabase() {
 	source := p.state.source.Data
 	namesDatabase := regexp.MustCompile(`(^|[^/]/|[\d*]:|dbname=)` + regexp.QuoteMeta(p.cluster.database) + `($|[?&:\s])`).MatchString
 	inVariable := func(e corev1.EnvVar) bool { return namesDatabase(e.Value) }
-	holdsLogin := func(key string) bool { return p.content(key) != annotation.KeyUnrelated }
+	planned := p.plannedKeys()
+	holdsLogin := func(key string) bool { return planned[key].HoldsLogin() }
 	inKey := func(key string) bool {
-		return p.content(key) != annotation.KeyUsername && namesDatabase(string(source[key]))
+		isUsername := planned[key].Username && strings.TrimSpace(string(source[key])) == p.cluster.owner
+		return !isUsername && namesDatabase(string(source[key]))
 	}
 	for _, c := range p.clients {
 		for _, container := range c.containers {
 			keys := c.containerKeys(container.Name, p.cluster.ownerSecret)
-			if slices.Contains(keys, allKeys) {
+			if slices.Contains(keys, consumer.AllKeys) {
 				keys = slices.Collect(maps.Keys(source))
 			}
 			named := slices.ContainsFunc(keys, inKey) || slices.ContainsFunc(container.Env, inVariable)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -76,6 +77,11 @@ func (p *Plan) planDeclaration(keepsPrevious bool) error {
 	}
 	credentials := p.credentials()
 	want := annotation.Rotation{Credentials: credentials[:], Secret: p.Secret, Every: every, KeepsPrevious: keepsPrevious}
+	schedule, _ := p.timing()
+	if pause := longestPause(schedule); pause > day {
+		want.LongestPause = model.Duration(pause)
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the schedule %q pauses for up to %d days, so a rotation can be that late, and a failed one is not resumed sooner", schedule, pause/day))
+	}
 	rotations, i, err := p.declared()
 	switch {
 	case err != nil:
@@ -92,6 +98,20 @@ func (p *Plan) planDeclaration(keepsPrevious bool) error {
 	step.ifOmitted = "a late rotation may raise no alert, because this period is not declared on accountset/" + p.Cluster
 	p.addOptional(step, p.state.denied.declaration, "Declare the period on accountset/%s, so that a late rotation is reported", p.Cluster)
 	return err
+}
+
+// checksLogins reports whether the CronJob can reach the database. A custom certificate may not name the Service.
+func (p *Plan) checksLogins() bool { return p.cluster.Spec.Certificates.ServerTLSSecret == "" }
+
+// noteUnseenSessions says why the CronJob does not wait for the connections of the old login, if it does not.
+func (p *Plan) noteUnseenSessions() {
+	const consequence = "the CronJob does not wait for connections, and protects only the pods that reference the Secret, because "
+	switch installed := p.state.installation; {
+	case !p.checksLogins():
+		p.note(consequence + "the Cluster has a custom certificate")
+	case !installed.isAtLeast(waitsForSessionsSince):
+		p.note(consequence+"%s is not known to have --wait-for-sessions: upgrade mintlog, and run this command again", installed.image())
+	}
 }
 
 // scheduleObjects returns the CronJob that restarts these workloads, preceded by its ServiceAccount, Role and RoleBinding.
@@ -112,9 +132,12 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 		arguments = append(arguments, "--uri="+uri)
 	}
 	var caSecret string
-	if p.cluster.Spec.Certificates.ServerTLSSecret == "" { // a custom certificate may not name the Service
+	if p.checksLogins() {
 		caSecret = p.cluster.Status.Certificates.ServerCASecret
 		arguments = append(arguments, "--address="+p.cluster.Status.WriteService, "--database="+p.cluster.database, "--tls-ca=/ca/ca.crt")
+		if p.state.installation.isAtLeast(waitsForSessionsSince) {
+			arguments = append(arguments, "--wait-for-sessions")
+		}
 	}
 	schedule, timeZone := p.timing()
 	parsed, err := template.New("").Funcs(template.FuncMap{"json": func(value any) (string, error) {

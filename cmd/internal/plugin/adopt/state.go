@@ -55,6 +55,7 @@ type denials struct{ trial, declaration, rejectRule error }
 type installation struct {
 	identities     enrolment.Identities
 	pod            corev1.PodSpec // of the mint server
+	chartVersion   string
 	servesPostgres bool
 }
 

@@ -39,7 +39,7 @@ func newWorld(t *testing.T) *world {
 		roles:  map[string]databaseRole{"app": {Login: true, ConnectionLimit: -1}},
 		installation: installation{
 			identities: enrolment.Usual, servesPostgres: true,
-			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.6.0"}}},
+			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.7.0"}}},
 		},
 	}
 	for key, value := range map[string]string{
@@ -148,7 +148,7 @@ func (w *world) take(p *Plan, step Step) {
 		w.target.Annotations = map[string]string{"mintlog.github.io/switch": `{"active":{"credential":"orders.blue"}}`}
 		w.target.Data["username"], w.target.Data["password"] = []byte("blue"), []byte("minted")
 	case copyKeys:
-		missing, _ := missingKeys(w.source.Data, w.target.Data)
+		missing, _ := missingKeys(w.source, w.target.Data)
 		maps.Copy(w.target.Data, missing)
 	case setAnnotation:
 		w.merge(w.find(step.object.GetKind(), step.object.GetName()), string(w.json(step.object.Object)))

@@ -11,21 +11,22 @@ type Engine struct {
 	login         attempt
 	// controls get a random password, and must all be refused. They detect a server that admits anyone.
 	controls []attempt
+	sessions sessionQuery // nil if it cannot be asked for its connections
 }
 
 // Engines has the values of --engine.
 var Engines = map[string]Engine{
-	"clickhouse": {8123, 8443, clickHouseLogin, []attempt{clickHouseLogin}},
-	"http":       {80, 443, httpLogin, []attempt{httpLogin}},
-	"mariadb":    {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}},
-	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}},
-	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}},
-	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}},
-	"opensearch": {9200, 9200, httpLogin, []attempt{httpLogin}},
-	"postgresql": {5432, 5432, postgresLogin, nil}, // with SCRAM, the server proves that it knows the password
-	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}},
-	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}},
-	"valkey":     {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}},
+	"clickhouse": {8123, 8443, clickHouseLogin, []attempt{clickHouseLogin}, nil},
+	"http":       {80, 443, httpLogin, []attempt{httpLogin}, nil},
+	"mariadb":    {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, mysqlSessions},
+	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}, nil},
+	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, mysqlSessions},
+	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}, nil},
+	"opensearch": {9200, 9200, httpLogin, []attempt{httpLogin}, nil},
+	"postgresql": {5432, 5432, postgresLogin, nil, postgresSessions}, // with SCRAM, the server proves that it knows the password
+	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}, nil},
+	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil},
+	"valkey":     {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil},
 }
 
 var (

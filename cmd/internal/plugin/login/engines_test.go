@@ -78,7 +78,7 @@ func TestReplies(t *testing.T) {
 		"RabbitMQ, shutting down":     {a.amqpResult(&amqp.Error{Code: 320, Server: true}), undecided},
 		"Redis, wrong password":       {a.redisResult(redis.Error("WRONGPASS invalid")), refused},
 		"Redis, too many clients":     {a.redisResult(redis.Error("ERR max number of clients reached")), undecided},
-		"TLS, untrusted":              {a.connectionFailed(errors.New("tls: failed to verify certificate")), misconfigured},
+		"TLS, untrusted":              {a.connectionFailed(errors.New("tls: failed to verify certificate")), noTLS},
 		"TLS, interrupted":            {a.connectionFailed(fmt.Errorf("tls error: %w", io.EOF)), undecided},
 	} {
 		t.Run(name, func(t *testing.T) { assert.Equal(t, c.want, c.got.verdict, c.got.reason) })

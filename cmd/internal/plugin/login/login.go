@@ -46,6 +46,7 @@ type verdict int
 const (
 	undecided     verdict = iota // the server is unreachable, or has not judged the password
 	misconfigured                // like undecided, but waiting cannot help
+	noTLS                        // like misconfigured, and for every login
 	refused                      // the server says that the login is wrong
 	accepted
 	noAccess // the password is right, but the login may not use Account.Database
@@ -73,7 +74,7 @@ func (a Account) WaitAccepted(ctx context.Context, password string, progress fun
 			last = a.checkControls(ctx)
 		}
 		switch last.verdict {
-		case misconfigured, noAccess:
+		case misconfigured, noTLS, noAccess:
 			return "", errors.New(last.reason)
 		case refused:
 			notBefore = time.Now().Add(a.Backoff)
@@ -92,11 +93,25 @@ func (a Account) WaitRefused(ctx context.Context, password string, progress func
 			return "", nil
 		case accepted, noAccess:
 			return fmt.Sprintf("%s still accepts the old password of %q", a.Address(), a.Username), nil
-		case misconfigured:
+		case misconfigured, noTLS:
 			return "", errors.New(r.reason)
 		}
 		return fmt.Sprintf("the old password of %q may still work: %s", a.Username, r.reason), nil
 	})
+}
+
+// Try logs in once. It implements rotation.Options.TryLogin, and fails for good only if no login could succeed.
+func (a Account) Try(ctx context.Context, password string) (bool, error) {
+	switch r := a.try(ctx, a.Engine.login, password); r.verdict {
+	case accepted, noAccess:
+		return true, nil
+	case refused:
+		return false, nil
+	case noTLS:
+		return false, errors.New(r.reason)
+	default:
+		return false, &client.WaitError{Pending: r.reason, Err: errors.New("the engine has not checked the password")}
+	}
 }
 
 // checkControls succeeds if the server refuses every attempt that lacks the password.
@@ -106,7 +121,7 @@ func (a Account) checkControls(ctx context.Context) result {
 		case accepted, noAccess:
 			return result{misconfigured, a.Address() + " does not refuse a client without the password, so a login proves nothing: " +
 				cmp.Or(r.reason, "require a password there") + ", or run the command without a login check"}
-		case undecided, misconfigured:
+		case undecided, misconfigured, noTLS:
 			return r
 		}
 	}
@@ -147,7 +162,7 @@ func (a Account) connectionFailed(err error) result {
 }
 
 func (a Account) handshakeFailed(err error) result {
-	return result{misconfigured, fmt.Sprintf("TLS handshake with %s failed: %v", a.Address(), err)}
+	return result{noTLS, fmt.Sprintf("TLS handshake with %s failed: %v", a.Address(), err)}
 }
 
 func (a Account) unsupportedMethod(err error) result {

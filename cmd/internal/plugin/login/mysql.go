@@ -3,6 +3,7 @@ package login
 import (
 	"context"
 	"crypto/rand"
+	"database/sql/driver"
 	"errors"
 	"slices"
 
@@ -24,12 +25,17 @@ func mysqlUnknownUser(ctx context.Context, a Account, password string) result {
 	return a.mysqlResult(err)
 }
 
-func mysqlConnect(ctx context.Context, a Account, password string) error {
+func mysqlConnector(a Account, password string) (driver.Connector, error) {
 	config := mysql.NewConfig()
 	config.Net, config.Addr, config.DBName, config.TLS = "tcp", a.Address(), a.Database, a.TLS
 	config.User, config.Passwd = a.Username, password
 	config.Logger = &mysql.NopLogger{}
-	connector, err := mysql.NewConnector(config)
+	config.DialFunc = dialSession
+	return mysql.NewConnector(config)
+}
+
+func mysqlConnect(ctx context.Context, a Account, password string) error {
+	connector, err := mysqlConnector(a, password)
 	if err != nil {
 		return err
 	}
@@ -58,7 +64,7 @@ func (a Account) mysqlResult(err error) result {
 	case 1045:
 		return wrongPassword
 	case 3159: // TLS is required
-		return result{misconfigured, reply.Error()}
+		return result{noTLS, reply.Error()}
 	case 3955, 4150: // too many failed logins, on MySQL and on MariaDB
 		return result{undecided, reply.Error() + " (unlock the account, and set --login-backoff)"}
 	}

@@ -22,10 +22,20 @@ const (
 )
 
 func postgresLogin(ctx context.Context, a Account, password string) result {
+	connection, outcome, err := postgresConnect(ctx, a, password)
+	if err == nil {
+		_ = connection.Close(ctx)
+	}
+	return outcome
+}
+
+// postgresConnect also returns the verdict on the password, which can be right although the connection has failed.
+func postgresConnect(ctx context.Context, a Account, password string) (*pgconn.PgConn, result, error) {
 	config, err := pgconn.ParseConfig("host=localhost sslmode=disable")
 	if err != nil {
-		return a.connectionFailed(err)
+		return nil, a.connectionFailed(err), err
 	}
+	config.DialFunc = dialSession
 	// Override everything that PG* environment variables could have set.
 	config.Host, config.Port, config.Database = a.Host, a.Port, cmp.Or(a.Database, "postgres")
 	config.User, config.Password = a.Username, password
@@ -41,16 +51,15 @@ func postgresLogin(ctx context.Context, a Account, password string) result {
 	}
 	connection, err := pgconn.ConnectConfig(ctx, config)
 	if err == nil {
-		_ = connection.Close(ctx)
-		return success
+		return connection, success, nil
 	}
 	if reply, replied := errors.AsType[*pgconn.PgError](err); replied {
-		return a.postgresResult(reply, bool(authenticated))
+		return nil, a.postgresResult(reply, bool(authenticated)), err
 	}
 	if strings.Contains(err.Error(), "require_auth") {
-		return a.unsupportedMethod(err)
+		return nil, a.unsupportedMethod(err), err
 	}
-	return a.connectionFailed(err)
+	return nil, a.connectionFailed(err), err
 }
 
 func (a Account) postgresResult(reply *pgconn.PgError, authenticated bool) result {

@@ -57,7 +57,7 @@ func TestLeakedLogin(t *testing.T) {
 		assert.Equal(t, "deployment/orders", step.Workload)
 
 		o.Workloads[1].Token, o.Pods[1].Token = greenMint.ID, greenMint.ID
-		assert.Equal(t, []string{"deployment/stuck: the rollout is incomplete"}, step.Then.Next(o).Report)
+		assert.Equal(t, []string{"deployment/stuck: the rollout is incomplete; pod/p2 is not ready"}, step.Then.Next(o).Report)
 	})
 	t.Run("a Job that started after the checks is named", func(t *testing.T) {
 		o := movingToGreen()

@@ -18,7 +18,8 @@ import (
 
 // TestModel tries every sequence of moves up to a depth, from each initial state, and checks these invariants:
 //
-//  1. No run takes a working login from a pod that holds it, unless the user asked for that.
+//  1. No run takes a working login from a pod that holds it, unless the user asked for that. With --wait-for-sessions, the
+//     same holds for a connected client that Kubernetes cannot see.
 //  2. Exit code 0 means that the Secret's password works, and that everything announced was done.
 //  3. A run revokes only a login that this Secret held, or that --leaked names.
 //  4. From every state, the remedies that the errors name lead back to health. A login that no longer works blocks nothing.
@@ -96,7 +97,11 @@ func initialStates() []namedWorld {
 	r := *of030.secret.record
 	of030.secret.record, of030.secret.rollback = intern(Record{Active: r.Active, Previous: r.Previous, Restart: r.Restart}), nil
 	of040.secret.record = intern(Record{Active: r.Active, Previous: r.Previous, Restart: r.Restart, Digest: r.Digest, Revoke: true})
+	connected := filled(base, blue)
+	connected.outsider = blue
 	return []namedWorld{
+		{"a client that Kubernetes cannot see", connected},
+		{"such a client, after a switch without --restart", after(connected, Request{})},
 		{"a finished switch", switched},
 		{"a switch without --restart, and a Deployment that mounts the Secret", after(filled(mounting, blue), Request{})},
 		{"a switch without --restart", after(filled(base, blue), Request{})},
@@ -119,7 +124,9 @@ var commands = func() (all []*Request) {
 					}
 					r := mode
 					r.Secret, r.Restart, r.AutoRestart, r.Idle, r.StrictPods = "db", restart.Restart, restart.AutoRestart, idle, strict
-					all = append(all, &r)
+					waiting := r
+					waiting.WaitForSessions = true
+					all = append(all, &r, &waiting)
 				}
 			}
 		}
@@ -131,7 +138,7 @@ func (r *Request) flags() string {
 	text := "switch"
 	for flag, given := range map[string]bool{
 		"--restart " + strings.Join(r.Restart, ","): len(r.Restart) > 0, "--restart auto": r.AutoRestart, "--strict-pods": r.StrictPods,
-		"--abort": r.Abort, "--if-older 1h": r.IfOlder > 0, "--idle " + r.Idle: r.Idle != "", "--leaked " + r.Leaked: r.Leaked != "",
+		"--wait-for-sessions": r.WaitForSessions, "--abort": r.Abort, "--if-older 1h": r.IfOlder > 0, "--idle " + r.Idle: r.Idle != "", "--leaked " + r.Leaked: r.Leaked != "",
 	} {
 		if given {
 			text += " " + flag
@@ -175,6 +182,12 @@ var events = func() []event {
 			w.clock = w.nextWrite()
 			return w.addExtra(jobPod, noWorkload, true)
 		}},
+		{"the client outside Kubernetes moves to the Secret's login", func(w *world) bool {
+			moves := w.outsider.present && w.secret.value.present && w.outsider != w.secret.value
+			w.outsider = w.secret.value
+			return moves
+		}},
+		{"queries for connections start to fail", func(w *world) bool { was := w.blind; w.blind = true; return w.outsider.present && !was }},
 		{"the Secret's data is reverted", func(w *world) bool { return w.older.present && w.edit(w.older, true) }},
 		{"the Secret is replaced with its older data", func(w *world) bool { return w.older.present && w.edit(w.older, false) }},
 		{"the Secret is deleted", func(w *world) bool { return w.edit(secretValue{}, false) }},
@@ -354,6 +367,7 @@ func (w *world) distinguishes(command *Request, overlapping bool) bool {
 	idle := slices.Index(credentials[:], command.Idle)
 	switch {
 	case command.StrictPods && !mounts:
+	case command.WaitForSessions != w.outsider.present: // without the flag, the client changes nothing
 	case command.AutoRestart && (extra.kind == noPod || extra.workload == noWorkload):
 	case idle >= 0 && (!w.accounts[idle].usable || command.Abort || overlapping):
 	default:
@@ -366,6 +380,7 @@ func (w *world) distinguishes(command *Request, overlapping bool) bool {
 func (c *checker) checkRecovery(start world) {
 	for _, request := range []Request{{Secret: "db", Restart: workloadNames[:1], StrictPods: true}, {Secret: "db", Leaked: credentials[1]}} {
 		depth := len(c.trace)
+		request.WaitForSessions = start.outsider.present
 		if violation := c.recover(start, request); violation != "" {
 			c.report(violation)
 		}
@@ -412,6 +427,8 @@ func (w *world) follow(problem *Problem, request *Request) {
 		request.Restart = append(slices.Clone(request.Restart), problem.Restart)
 	case problem.Fix != "":
 		w.stuck = false
+	case problem.Disconnect != "":
+		w.outsider, w.blind = secretValue{}, false
 	}
 	for slot, p := range w.pods {
 		if p.kind == noPod || podNames[p.serial] != problem.Pod {

@@ -29,6 +29,8 @@ type Target struct {
 	Rollback    *Rollback
 	Controller  string // what else writes its data
 	Copied      bool   // it is marked for copying to other namespaces
+	// StaleKeys are the keys that hold Previous while a switch is unfinished.
+	StaleKeys []string
 }
 
 // A Rollback describes the copy of the data that an unfinished switch overwrote.
@@ -43,6 +45,8 @@ type Login struct {
 	Minted, Revoked, Overwritten bool
 	Unapplied                    string // why the engine has not applied the password, if it reports that
 	TargetSecret                 string // the Secret of its declared rotation
+	// Sessions is nil until a step has asked for it.
+	Sessions *Sessions
 }
 
 // Access is how a pod reads the login from the Secret.
@@ -54,20 +58,26 @@ const (
 	Pinned          // environment variables or subPath, which never change in a running container
 )
 
+// Containers names the containers that read only a part of the login. See consumer.Usage.
+type Containers struct{ OnlyPassword, Unpaired []string }
+
 // A Pod is a possible client.
 type Pod struct {
-	Name         string
-	Owner        string // KIND/NAME, or empty
-	Restartable  bool   // the owner is of a kind that can be restarted
-	Access       Access
-	OnlyPassword bool   // it does not read the username
-	Declared     bool   // its annotation says that it keeps no login
-	Token        string // see Record.Token
-	Unscheduled  bool   // it has read nothing yet
-	Terminating  bool
-	Started      time.Time // not after its first read, in whole seconds
-	LastRead     time.Time // zero if it may read again
-	AfterWrite   bool      // it did not exist when this run wrote the Secret
+	Name        string
+	Owner       string // KIND/NAME, or empty
+	Restartable bool   // the owner is of a kind that can be restarted
+	Access      Access
+	Containers  Containers
+	OtherLogin  bool // it may take a login from elsewhere
+	Node        string
+	Ready       bool
+	Declared    bool   // its annotation says that it keeps no login
+	Token       string // see Record.Token
+	Unscheduled bool   // it has read nothing yet
+	Terminating bool
+	Started     time.Time // not after its first read, in whole seconds
+	LastRead    time.Time // zero if it may read again
+	AfterWrite  bool      // it did not exist when this run wrote the Secret
 
 	OtherKeys   []string          // the keys that it reads and that hold no login
 	OtherTokens map[string]string // its tokens for the other Secrets that it reads
@@ -85,14 +95,15 @@ func (p *Pod) restartedFor(l *Login) bool { return annotation.RestartedFor(p.Tok
 
 // A Workload is a Deployment, StatefulSet or DaemonSet.
 type Workload struct {
-	Name         string // KIND/NAME
-	Token        string // of its pod template
-	Reads        bool   // its pod template reads the login from the Secret
-	OnlyPassword bool   // but not the username
-	Paused       bool
-	Manual       bool   // its strategy does not replace every pod
-	Rollout      string // why the rollout is incomplete
-	Failed       bool   // the rollout exceeded its progress deadline
+	Name       string // KIND/NAME
+	Token      string // of its pod template
+	Reads      bool   // its pod template reads the login from the Secret
+	Containers Containers
+	OtherLogin bool // its pod template may take a login from elsewhere
+	Paused     bool
+	Manual     bool   // its strategy does not replace every pod
+	Rollout    string // why the rollout is incomplete
+	Failed     bool   // the rollout exceeded its progress deadline
 }
 
 // Workloads returns the workloads that an observation must include.

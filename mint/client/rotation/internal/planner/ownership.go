@@ -62,12 +62,12 @@ func (s *situation) hasPod(w *Workload, match func(*Pod) bool) bool {
 
 // connected reports whether a workload's template or one of its pods reads the login. A webhook may inject the reference.
 func (s *situation) connected(w *Workload) bool {
-	return w.Reads || s.hasPod(w, func(p *Pod) bool { return p.Access != NoAccess })
+	return w.Reads || s.readsThroughAPI(w) || s.hasPod(w, func(p *Pod) bool { return p.Access != NoAccess })
 }
 
 // bypasses reports whether a workload runs pods whose login, if they have one, comes from elsewhere.
 func (s *situation) bypasses(w *Workload) bool {
-	return !w.Reads && s.hasPod(w, func(p *Pod) bool { return p.Access == NoAccess })
+	return !w.Reads && !s.readsThroughAPI(w) && s.hasPod(w, func(p *Pod) bool { return p.Access == NoAccess })
 }
 
 // checkReaders returns a problem if --strict-pods is set and a restart would not give a listed workload the new login.
@@ -78,7 +78,8 @@ func (s *situation) checkReaders() *Problem {
 	for i := range s.Observation.Workloads {
 		if w := &s.Observation.Workloads[i]; slices.Contains(s.Restart, w.Name) && (s.bypasses(w) || !s.connected(w)) {
 			return &Problem{Cause: Invalid, Fix: w.Name, Text: fmt.Sprintf("%s does not read the login from secret/%s, so its password does not rotate: "+
-				"set that name in its source and deploy it again, or remove it from --restart", w.Name, s.Secret)}
+				"set that name in its source and deploy it again, or remove it from --restart; if it reads the Secret through the API, annotate its pods with %s=%[2]s",
+				w.Name, s.Secret, annotation.ReadsLogin)}
 		}
 	}
 	return nil
@@ -88,12 +89,15 @@ func (s *situation) checkReaders() *Problem {
 func (s *situation) mustRevoke() bool { return s.Leaked != "" || s.Abort || s.Target.Aborted }
 
 // whyKeepOld returns why the restarts do not show that the old login has no clients left, or "".
-func (s *situation) whyKeepOld() string {
+func (s *situation) whyKeepOld(old *Login) string {
 	if s.mustRevoke() {
 		return ""
 	}
 	if s.Target.Copied {
 		return "secret/" + s.Secret + " is copied to other namespaces, where its clients cannot be seen"
+	}
+	if p := s.departed(old); p != nil {
+		return s.describeDeparted(p, old)
 	}
 	anyReader := s.auto()
 	for i := range s.Observation.Workloads {
@@ -111,7 +115,7 @@ func (s *situation) whyKeepOld() string {
 
 // planRevoke announces the revoke of l, or why there is none.
 func (s *situation) planRevoke(plan *Plan, l *Login) *Problem {
-	if reason := s.whyKeepOld(); reason != "" {
+	if reason := s.whyKeepOld(l); reason != "" {
 		plan.warn("%s is not revoked, because %s", l.Credential, reason)
 	} else {
 		plan.Revoke = l.Credential

@@ -141,7 +141,7 @@ func (s *situation) rollout(w *Workload) (pending string, yields bool) {
 		return "", true
 	}
 	if oldPod = cmp.Or(oldPod, keptPod); oldPod != "" {
-		return cmp.Or(w.Rollout, "the old pod "+oldPod+" is still running"), leaked
+		return cmp.Or(w.Rollout, "an old pod is still running"), leaked
 	}
 	return w.Rollout, unscheduled
 }
@@ -250,6 +250,9 @@ func (s *situation) checkLockedOut(plan *Plan) *Problem {
 
 // warnOfLeftPods names the pods that may lose l because the run neither restarts them nor waits for them.
 func (s *situation) warnOfLeftPods(plan *Plan, l *Login) {
+	if p := s.departed(l); p != nil {
+		plan.warn("%s", s.describeDeparted(p, l))
+	}
 	s.findClient(func(p *Pod) bool {
 		if !s.protected(p) && s.mayHold(p, l) {
 			s.warnUnprotected(plan, p, l)
@@ -275,7 +278,6 @@ func (s *situation) checkWorkloads(plan *Plan) *Problem {
 		return problem
 	}
 	s.warnOfMissingClients(plan)
-	const onlyPassword = "%s reads the password but not the username from secret/%s, and a switch changes both"
 	undoing := plan.Restore || s.Target.Aborted
 	for _, w := range s.Observation.Workloads {
 		switch {
@@ -289,18 +291,13 @@ func (s *situation) checkWorkloads(plan *Plan) *Problem {
 			return &Problem{Cause: Invalid, Fix: w.Name, Text: w.Name + " is paused: resume it"}
 		case w.Manual:
 			return &Problem{Cause: Invalid, Fix: w.Name, Text: w.Name + " must use the RollingUpdate strategy without a partition"}
+		case s.readsThroughAPI(&w):
+			plan.warn("%s does not reference secret/%s, and is assumed to read it through the API", w.Name, s.Secret)
 		case !w.Reads:
 			plan.warn("%s does not read the login from secret/%s, so a restart may not change its password", w.Name, s.Secret)
-		case w.OnlyPassword:
-			plan.warn(onlyPassword, w.Name, s.Secret)
 		}
 		if w.Rollout != "" {
 			plan.warn("%s is not healthy and may delay the switch: %s", w.Name, w.Rollout)
-		}
-	}
-	for i := range s.Pods {
-		if p := &s.Pods[i]; p.OnlyPassword && !s.restarted(p) {
-			plan.warn(onlyPassword, cmp.Or(p.Owner, p.String()), s.Secret)
 		}
 	}
 	return nil

@@ -109,7 +109,7 @@ func (w *world) request(slot int) outcome {
 	case readBlue, readGreen:
 		p.seen.accounts[p.next-readBlue] = w.accounts[p.next-readBlue]
 	case readPods:
-		p.seen.pods = w.pods
+		p.seen.pods, p.seen.outsider, p.seen.blind = w.pods, w.outsider, w.blind
 	case readWorkloads:
 		p.seen.templates = w.templates
 	case confirmSecret:
@@ -119,7 +119,11 @@ func (w *world) request(slot int) outcome {
 		}
 	case takeStep:
 		p.seen.observe(p.run.Request, &scratch)
-		return w.take(slot, plan(p.run, &scratch))
+		step := plan(p.run, &scratch)
+		for ; step.Action == Ask; step = plan(p.run, &scratch) {
+			scratch.Logins[step.Login].Sessions = p.seen.sessions(step.Login)
+		}
+		return w.take(slot, step)
 	case sendMint:
 		return w.mint(slot)
 	}
@@ -252,6 +256,11 @@ func (p *process) restarts(workload int8) bool {
 
 // checkLoss is invariant 1, for a run that replaces the password of a login.
 func (w *world) checkLoss(p *process, l int) string {
+	connected := w.outsider == p.seen.outsider && int(w.outsider.login) == l && w.works(w.outsider)
+	overridden := p.run.Leaked != "" || p.seen.blind && p.run.Idle == credentials[l]
+	if connected && p.run.WaitForSessions && !overridden {
+		return "1: it takes a working login from a connected client"
+	}
 	if w.vouched[l] == w.accounts[l].revision+1 {
 		return ""
 	}
@@ -321,6 +330,9 @@ func (w *world) owesRevoke(announced [2]int8) bool {
 
 // checkBlock is the second half of invariant 4: a pod delays work only for a login that works.
 func (w *world) checkBlock(p *process, problem *Problem) string {
+	if l := slices.Index(credentials[:], problem.Disconnect); l >= 0 && (!p.seen.accounts[l].usable || p.run.Leaked != "") {
+		return "4: a connection delays a leak, or a password that no longer works"
+	}
 	blamesPod := problem.Pod != "" || problem.Restart != "" && !p.seen.secret.record.Unfinished()
 	for _, pod := range p.seen.pods {
 		if pod.kind != noPod && podNames[pod.serial] == problem.Pod && pod.harmless && !p.disturbed && !p.run.Restarts() {

@@ -14,6 +14,13 @@ type Record struct {
 	Previous Password `json:"previous,omitzero"`
 	// Digest identifies the password that was written for Active. 0.3.0 does not set it.
 	Digest string `json:"digest,omitempty"`
+	// PreviousDigest is the Digest that Previous had.
+	PreviousDigest string `json:"previousDigest,omitempty"`
+	// PreviousWorked says that the engine was seen to accept the password that the rollback has for Previous.
+	PreviousWorked bool `json:"previousWorked,omitempty"`
+	// Committed says that the rollback must no longer be restored, because the revoke may have begun. It stays in the Secret
+	// until the end, because tools such as Reloader restart the clients for each change of the data.
+	Committed bool `json:"committed,omitempty"`
 	// WrittenAt is when Active was written, by kube-apiserver's clock. It is taken from managedFields after that write, and
 	// stored with the next one.
 	WrittenAt time.Time `json:"writtenAt,omitzero"`
@@ -39,6 +46,17 @@ func (r *Record) Unfinished() bool { return len(r.Restart) > 0 || r.Revoke }
 
 // Token is the annotation of the pods that were restarted for Active.
 func (r *Record) Token() string { return cmp.Or(r.RestartID, r.Active.ID) }
+
+// DigestOf returns the digest of Active or Previous, or "".
+func (r *Record) DigestOf(p Password) string {
+	switch p.ID {
+	case r.Active.ID:
+		return r.Digest
+	case r.Previous.ID:
+		return r.PreviousDigest
+	}
+	return ""
+}
 
 // Written reports whether a switch has written the Secret's login.
 func (r *Record) Written() bool { return r.Active.Credential != "" || r.Previous.Credential != "" }

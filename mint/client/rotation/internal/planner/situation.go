@@ -15,6 +15,7 @@ type situation struct {
 	workloads   []string // to restart
 	unfinished  bool     // the record has outstanding work, and the Secret still has its username
 	movable     bool     // and the password in the Secret is still the valid one
+	unasked     *Login   // the step depends on its sessions, which were not observed
 }
 
 func (s *situation) derive() {
@@ -201,7 +202,7 @@ func (s *situation) oldLoginHeld() bool { return s.movable && s.oldHolder() != n
 func (s *situation) abortable() bool { return s.revocable() && s.Target.Rollback != nil }
 
 func (s *situation) revocable() bool {
-	return s.movable && s.old != nil && s.old.ID == s.Target.Previous.ID && s.whyKeepOld() == ""
+	return s.movable && s.old != nil && s.old.ID == s.Target.Previous.ID && s.whyKeepOld(s.old) == ""
 }
 
 func (s *situation) revokeUnapplied() bool {

@@ -79,11 +79,15 @@ func (s *situation) planSwitch(plan *Plan, c choice) *Problem {
 	if problem := s.checkIdle(c.next); problem != nil {
 		return problem
 	}
-	problem := cmp.Or(s.checkWorkloads(plan), s.checkMint(plan, c.next))
+	usernameChanges := t.HasPassword && t.Username != c.next.Username
+	problem := cmp.Or(s.checkWorkloads(plan), s.checkContainers(plan, usernameChanges), s.checkMint(plan, c.next), s.checkDeparted(plan, c.next))
 	if old := s.login(c.previous.Credential); old != nil && old.ID == c.previous.ID && s.Restarts() {
 		problem = cmp.Or(problem, s.planRevoke(plan, old))
 	}
-	return cmp.Or(problem, s.checkLockedOut(plan))
+	if problem = cmp.Or(problem, s.checkLockedOut(plan)); problem != nil {
+		return problem
+	}
+	return s.checkIdleSessions(plan, c.next)
 }
 
 // check ends a run that is not due. 0.3.0 leaves the rollback behind when it finishes a later release's switch.
@@ -164,7 +168,8 @@ func (s *situation) catchUp() Step {
 func (s *situation) planMove(plan *Plan, record *Record) *Problem {
 	plan.Stored = record.Active.Credential
 	s.planFollowUp(plan, record)
-	if problem := s.checkWorkloads(plan); problem != nil {
+	usernameChanges := record.Previous.Credential != "" && !record.Aborted
+	if problem := cmp.Or(s.checkWorkloads(plan), s.checkContainers(plan, usernameChanges)); problem != nil {
 		return problem
 	}
 	if record.Previous.Credential == "" || record.Previous.ID != s.other.ID {
@@ -225,16 +230,18 @@ func (s *situation) restart() Step {
 	case s.rolledBack(w):
 		return refuse(&Problem{Text: "the restart of " + w.Name + " was rolled back: replace its pods yourself, and run the command again"})
 	case w.Failed && !undoing && s.moving:
-		return refuse(&Problem{Fix: w.Name, Text: "the rollout of " + w.Name + " exceeded its progress deadline: fix it and run the command again, or abort the switch"})
+		return refuse(&Problem{Fix: w.Name, Text: "the rollout of " + w.Name + " exceeded its progress deadline" + s.blocker(w) + ": fix it and run the command again, or abort the switch"})
 	case w.Paused:
 		reason = "it is paused"
+	default:
+		reason += s.blocker(w)
 	}
 	return s.resume(waitFor(w.Name+": "+reason, &Problem{Fix: w.Name}))
 }
 
 func (s *situation) awaitHolder() Step {
 	p := s.oldHolder()
-	return s.resume(waitFor(p.String()+" still holds "+s.old.Credential, &Problem{Pod: p.Name}))
+	return s.resume(waitFor(p.String()+" still holds "+s.old.Credential+p.onNode(), &Problem{Pod: p.Name}))
 }
 
 func (s *situation) commit() Step { return s.resume(Step{Action: Write, Record: s.Target.Record}) }
@@ -243,6 +250,9 @@ func (s *situation) revoke() Step {
 	s.revokedLeak = s.old.Credential == s.Leaked
 	var late Plan // pods may have started since the checks
 	s.warnOfLeftPods(&late, s.old)
+	if stale := s.staleKeys(); stale != "" {
+		late.warn("%s, whose clients cannot log in", stale)
+	}
 	return s.resume(Step{Action: Revoke, Login: s.index(s.old), Warnings: late.Warnings})
 }
 
@@ -264,10 +274,12 @@ func (s *situation) finish() Step {
 		return false
 	})
 	step := Step{Action: Write, Record: record}
+	keptBecause := s.whyKeepOld(s.old)
 	for _, name := range s.workloads {
 		line := "Restarted " + name + "; none of its pods has the old login."
+		references := slices.ContainsFunc(s.Observation.Workloads, func(w Workload) bool { return w.Name == name && !s.readsThroughAPI(&w) })
 		switch {
-		case s.whyKeepOld() != "":
+		case keptBecause != "", s.old == nil, !references, len(s.Target.StaleKeys) > 0:
 			line = "Restarted " + name + "."
 		case s.Target.CatchUp && !s.hasPatched(name):
 			line = "No pod of " + name + " has the old login."
@@ -279,8 +291,8 @@ func (s *situation) finish() Step {
 		step.Report = append(step.Report, "Nothing to revoke: secret/"+s.Secret+" is not known to have held the other login.")
 	case !s.Restarts():
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because no workload was restarted. Its password works until the next switch.")
-	case !s.old.Revoked && s.whyKeepOld() != "":
-		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because "+s.whyKeepOld()+". Its password works until the next switch.")
+	case !s.old.Revoked && keptBecause != "":
+		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because "+keptBecause+". Its password works until the next switch.")
 	case !s.old.Revoked:
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because its password has changed since the switch began.")
 	default:

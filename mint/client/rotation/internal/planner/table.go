@@ -9,8 +9,8 @@
 //  4. Write the password, conditional on still holding the claim.
 //
 // To replace another run's password, a run must read it in step 1. Its step 2 then either precedes the other run's
-// step 4 and makes it fail, or follows it and fails itself. Likewise, a revoke follows the conditional removal of the
-// rollback, so it cannot overlap an abort.
+// step 4 and makes it fail, or follows it and fails itself. Likewise, a revoke follows the conditional write that
+// invalidates the rollback, so it cannot overlap an abort.
 //
 // TestModel explores this package against a simulated cluster. Extend that model with every new state.
 package planner
@@ -32,9 +32,11 @@ var table = []row{
 	{"This run has minted a password", "Write it to the Secret", (*situation).holdsPassword, (*situation).publish},
 	{"`--abort` was given, or `--leaked` names the new login of a switch that can be aborted", "Restore the previous password", (*situation).mustAbort, (*situation).restore},
 	{"Unfinished work needs other arguments", "Refuse", (*situation).mismatched, (*situation).refuseMismatch},
+	{"Moving clients, and a key holds the old login or a container reads only the password", "Refuse, and keep the old login", (*situation).oldLoginNeeded, (*situation).keepOldLogin},
 	{"Moving clients, and a workload is not restarted", "Restart it, or wait for its rollout", (*situation).restarting, (*situation).restart},
 	{"Moving clients, and a pod may hold the old login", "Wait", (*situation).oldLoginHeld, (*situation).awaitHolder},
-	{"Moving clients, and an abort is still possible", "Remove the copy of the old password", (*situation).abortable, (*situation).commit},
+	{"Moving clients with `--wait-for-sessions`, and the old login has connections or they cannot be listed", "Wait", (*situation).oldLoginConnected, (*situation).awaitSessions},
+	{"Moving clients, and an abort is still possible", "Record that it no longer is", (*situation).abortable, (*situation).commit},
 	{"Moving clients, the old password is unchanged, and nothing suggests unseen clients", "Revoke it", (*situation).revocable, (*situation).revoke},
 	{"Moving clients, and the engine has not applied the revoke", "Wait", (*situation).revokeUnapplied, (*situation).awaitRevoke},
 	{"Moving clients, or this run wrote the Secret without `--restart`", "Record the end of the switch", (*situation).finishable, (*situation).finish},
@@ -54,6 +56,8 @@ type Request struct {
 	Idle        string
 	Leaked      string
 	IfOlder     time.Duration
+
+	WaitForSessions bool
 }
 
 func (r *Request) auto() bool { return r.AutoRestart || r.Leaked != "" }
@@ -97,6 +101,7 @@ const (
 	Restore               // store Record and the data of the rollback
 	Restart               // put Record's token on the pod template of Workload
 	Revoke                // revoke Login
+	Ask                   // add the sessions of Login to the observation, and call Next again
 )
 
 // A Step is what to do next. Every write is conditional on the observed version of its object.
@@ -150,6 +155,8 @@ type Problem struct {
 	Restart string // add this workload to --restart
 	Pod     string // restart this pod, or let it end
 	Fix     string // repair or resume this workload
+
+	Disconnect string // move the clients that are connected as this login
 }
 
 // Next returns the step for an observation.
@@ -159,6 +166,9 @@ func (r Run) Next(o *Observation) Step {
 	for i := 0; ; i++ {
 		if table[i].applies(&s) {
 			step := table[i].next(&s)
+			if s.unasked != nil {
+				return Step{Action: Ask, Login: s.index(s.unasked), Then: r}
+			}
 			s.began = true
 			step.Then = s.Run
 			return step

@@ -113,6 +113,9 @@ type cluster struct {
 	pods      [3]pod
 	templates [2]string
 	stuck     bool // the rollout of orders cannot start a pod
+	// outsider is the login of a connected client that Kubernetes cannot see. It never rereads the Secret by itself.
+	outsider secretValue
+	blind    bool // queries for connections fail
 }
 
 type world struct {
@@ -223,6 +226,17 @@ func (w *world) progress() bool {
 		return false
 	}
 	return true
+}
+
+// sessions is what the database says about a login.
+func (c *cluster) sessions(l int) *Sessions {
+	switch {
+	case c.blind:
+		return &Sessions{Unknown: "the query has failed"}
+	case c.outsider.present && int(c.outsider.login) == l:
+		return &Sessions{Open: "a connection"}
+	}
+	return &Sessions{}
 }
 
 // observe translates the cluster as package rotation translates Kubernetes objects.

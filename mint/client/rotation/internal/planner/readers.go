@@ -1,0 +1,109 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mintlog/mintlog/internal/consumer"
+)
+
+// checkContainers returns a problem if a container would get a new password without the new username.
+func (s *situation) checkContainers(plan *Plan, usernameChanges bool) *Problem {
+	var problem *Problem
+	check := func(owner string, use Containers) {
+		for _, container := range use.Unpaired {
+			if !slices.Contains(use.OnlyPassword, container) {
+				plan.warn("the container %s of %s reads only one of username and password from secret/%s, and a switch changes both", container, owner, s.Secret)
+			}
+		}
+		for _, container := range use.OnlyPassword {
+			text := fmt.Sprintf("the container %s of %s reads the password but not the username from secret/%s, and a switch changes both", container, owner, s.Secret)
+			if usernameChanges && s.Leaked == "" {
+				problem = cmp.Or(problem, &Problem{Cause: Invalid, Fix: owner, Text: text + ": have it read the key username too"})
+			} else {
+				plan.warn("%s", text)
+			}
+		}
+	}
+	var replaced []string // the workloads whose next pods follow their templates
+	for _, w := range s.Observation.Workloads {
+		if w.Reads && slices.Contains(s.workloads, w.Name) {
+			check(w.Name, w.Containers)
+			replaced = append(replaced, w.Name)
+		}
+	}
+	for i := range s.Pods {
+		if p := &s.Pods[i]; !p.Terminating && !slices.Contains(replaced, p.Owner) {
+			check(cmp.Or(p.Owner, p.String()), p.Containers)
+		}
+	}
+	return problem
+}
+
+// staleKeys returns a clause about the keys that still hold the old login, or "".
+func (s *situation) staleKeys() string {
+	if len(s.Target.StaleKeys) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("secret/%s still holds %s in the key %s", s.Secret, s.old.Credential, strings.Join(s.Target.StaleKeys, " and "))
+}
+
+// checkTargetForRevoke returns a problem if a key or a template has changed since the Secret was written, so that a client
+// would need the old login.
+func (s *situation) checkTargetForRevoke() *Problem {
+	if !s.revocable() || s.Leaked != "" {
+		return nil
+	}
+	if stale := s.staleKeys(); stale != "" && s.old.Issued {
+		return invalid("%s, so that login is kept: write the current login into the key, restart the pods that read it, and run the command again; %s", stale, consumer.DeclareUnrelated)
+	}
+	return s.checkContainers(&Plan{}, !s.Target.Aborted)
+}
+
+func (s *situation) oldLoginNeeded() bool { return s.checkTargetForRevoke() != nil }
+
+func (s *situation) keepOldLogin() Step { return refuse(s.checkTargetForRevoke()) }
+
+// readsThroughAPI reports whether a workload is taken at the user's word: --restart names it, and it shows no other source of
+// a login.
+func (s *situation) readsThroughAPI(w *Workload) bool {
+	if w.Reads || w.OtherLogin || !slices.Contains(s.Restart, w.Name) {
+		return false
+	}
+	return !s.hasPod(w, func(p *Pod) bool { return p.OtherLogin || p.Access != NoAccess })
+}
+
+// departed returns a pod that was restarted for the current password of l and no longer reads the Secret, or nil. It may
+// read a copy.
+func (s *situation) departed(l *Login) *Pod {
+	if l == nil || !l.Issued {
+		return nil
+	}
+	for i := range s.Pods {
+		p := &s.Pods[i]
+		excused := p.Access != NoAccess || p.Declared || p.Terminating || s.restarted(p)
+		if !excused && p.restartedFor(l) {
+			return p
+		}
+	}
+	return nil
+}
+
+func (s *situation) describeDeparted(p *Pod, l *Login) string {
+	return fmt.Sprintf("%s was restarted for %s and does not reference secret/%s", p, l.Credential, s.Secret)
+}
+
+// checkDeparted returns a problem if minting l may lock out a pod that has left the Secret.
+func (s *situation) checkDeparted(plan *Plan, l *Login) *Problem {
+	p := s.departed(l)
+	if p == nil || s.Idle == l.Credential {
+		return nil
+	}
+	if plan.NotDue || s.Leaked != "" {
+		plan.warn("%s", s.describeDeparted(p, l))
+		return nil
+	}
+	return &Problem{Cause: InUse, Idle: l.Credential, Text: s.describeDeparted(p, l) + ": if it no longer uses that login, add --idle " + l.Credential}
+}
