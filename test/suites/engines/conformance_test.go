@@ -43,7 +43,7 @@ var conformanceCases = map[string]conformanceCase{
 	"htpasswd":     {start: fromDebian(startGallery)},
 	"mariadb":      {start: startMariaDBWithPolicy},
 	"mongodb":      {start: fromConda(new(engines.MongoDB)), slow: true},
-	"mysql":        {start: fromConda(new(engines.MySQL)), policy: true, invalidNames: []string{strings.Repeat("a", 33)}, special: (*conformance).lockout},
+	"mysql":        {start: fromConda(new(engines.MySQL)), policy: true, invalidNames: []string{strings.Repeat("a", 33)}, special: (*conformance).sessionsAndLockout},
 	"nats":         {start: func(t *testing.T) listeningEngine { return started(t, new(engines.NATS)) }},
 	"opensearch":   {start: startOpenSearch, slow: true, policy: true},
 	"postgres":     {start: startPostgreSQLWithPolicy, invalidNames: []string{"public", "none"}},

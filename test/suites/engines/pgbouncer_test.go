@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -18,13 +19,16 @@ import (
 
 // startPgBouncer returns the address of a pooler that looks up passwords in whichever database a client names. It may not
 // connect to the database "closed".
-func startPgBouncer(t *testing.T, server *engines.PostgreSQL) string {
+func startPgBouncer(t *testing.T, server *engines.PostgreSQL, settings ...string) string {
 	t.Helper()
 	program := need.SystemProgram(t, "pgbouncer", "pgbouncer")
-	_, err := server.Query(t.Context(), `CREATE USER pooler PASSWORD 'pooler';
+	_, err := server.Query(t.Context(), `SELECT NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'pooler') AS first \gset
+\if :first
+CREATE USER pooler PASSWORD 'pooler';
 GRANT SELECT ON pg_authid TO pooler;
 CREATE DATABASE closed;
-REVOKE CONNECT ON DATABASE closed FROM PUBLIC;`)
+REVOKE CONNECT ON DATABASE closed FROM PUBLIC;
+\endif`)
 	require.NoError(t, err)
 	directory, err := process.NewDirectory("mintlog-pgbouncer-")
 	require.NoError(t, err)
@@ -43,7 +47,8 @@ unix_socket_dir =
 auth_type = scram-sha-256
 auth_file = users
 auth_query = SELECT rolname, rolpassword FROM pg_authid WHERE rolname = $1
-`, serverPort, port)} {
+%s
+`, serverPort, port, strings.Join(settings, "\n"))} {
 		require.NoError(t, os.WriteFile(filepath.Join(directory.Path, name), []byte(text), 0o644))
 	}
 	user, err := debian.Unprivileged("postgres")
