@@ -72,6 +72,7 @@ spec:
                 - --address=orders-rw
                 - --database=orders # the login must have CONNECT on it
                 - --tls-ca=/ca/ca.crt
+                - --wait-for-sessions # do not revoke a login that has a connection
               volumeMounts: [{name: ca, mountPath: /ca}]
               resources:
                 requests: {cpu: 10m, memory: 32Mi}
