@@ -87,3 +87,24 @@ func setsPassword(variable corev1.EnvVar) bool {
 	}
 	return Data{variable.Name: []byte(variable.Value)}.UnidentifiedLogins() != nil
 }
+
+// FixedUsernames returns the containers that have one of the usernames in a variable of their own spec. Such a container
+// ignores the username in a Secret that it reads as a whole.
+func FixedUsernames(spec *corev1.PodSpec, usernames []string) (names []string) {
+	for _, c := range containersOf(spec) {
+		variables := Data{}
+		for _, variable := range c.Env {
+			variables[variable.Name] = []byte(variable.Value)
+			if variable.ValueFrom != nil {
+				variables[variable.Name] = []byte("unknown")
+			}
+		}
+		isFixed := func(username string) bool {
+			return len(variables.Find(Login{Username: username}).Names(func(key Key) bool { return key.Username })) > 0
+		}
+		if slices.ContainsFunc(usernames, isFixed) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}

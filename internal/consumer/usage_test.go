@@ -75,6 +75,20 @@ func TestMayHaveOtherLogin(t *testing.T) {
 	}
 }
 
+func TestFixedUsernames(t *testing.T) {
+	for variables, fixed := range map[string]bool{
+		"{name: PGUSER, value: blue}":                                  true,
+		`{name: URL, value: "postgres://green:$(password)@db/orders"}`: true,
+		"{name: PGUSER, value: $(username)}":                           false,
+		"{name: COLOR, value: blue}":                                   false,
+		"{name: SMTP_USER, value: blue}, {name: SMTP_PASSWORD, valueFrom: {secretKeyRef: {name: mail, key: password}}}": false,
+	} {
+		t.Run(variables, func(t *testing.T) {
+			assert.Equal(t, fixed, len(FixedUsernames(podSpec(t, "containers: [{env: ["+variables+"]}]"), []string{"blue", "green"})) > 0)
+		})
+	}
+}
+
 func TestRollout(t *testing.T) {
 	const deployment = "{kind: Deployment, metadata: {generation: 2}, spec: {replicas: 1}, status: {observedGeneration: %s}}"
 	const exceeded = ", conditions: [{type: Progressing, reason: ProgressDeadlineExceeded}]"

@@ -46,13 +46,28 @@ type podUsage struct {
 	otherLogin bool
 }
 
-func (o Options) usageOf(meta *metav1.ObjectMeta, spec *corev1.PodSpec, keys consumer.Keys) podUsage {
+func (o Options) usageOf(meta *metav1.ObjectMeta, spec *corev1.PodSpec, target layout) podUsage {
 	use := podUsage{reads: consumer.ReadsBySecret(consumer.References(spec)), otherLogin: consumer.MayHaveOtherLogin(spec, o.Secret)}
 	if annotation.Lists(meta.Annotations[annotation.ReadsLogin], o.Secret) {
 		use.reads[o.Secret] = append(use.reads[o.Secret], consumer.Read{Key: consumer.AllKeys})
 	}
-	use.Usage = keys.Usage(use.reads[o.Secret])
+	reads := use.reads[o.Secret]
+	use.Usage = target.keys.Usage(reads)
+	for _, container := range consumer.FixedUsernames(spec, target.usernames) {
+		if readsNoSingleKey(container, reads) {
+			use.OnlyPassword = append(use.OnlyPassword, container)
+		}
+	}
 	return use
+}
+
+// readsNoSingleKey reports whether a container reads the Secret as a whole, or may read it through the API.
+func readsNoSingleKey(container string, reads []consumer.Read) bool {
+	hasAllKeys := func(read consumer.Read) bool {
+		applies := read.Container == container || read.Container == "" // the annotation names no container
+		return applies && read.Key == consumer.AllKeys
+	}
+	return len(reads) == 0 || slices.ContainsFunc(reads, hasAllKeys)
 }
 
 func (u podUsage) containers() planner.Containers {
@@ -98,7 +113,7 @@ func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 		runsThisSwitch := ownerOf(pod).kind == "job" && pod.Name == hostname
 		if !terminated(pod) && !runsThisSwitch {
 			seen.noteReads(&pod.Spec)
-			p := s.podOf(pod, seen.layout.keys)
+			p := s.podOf(pod, seen.layout)
 			p.AfterWrite = s.podsAtWrite != nil && !s.podsAtWrite.Has(pod.UID)
 			seen.Pods = append(seen.Pods, p)
 		}
@@ -106,7 +121,7 @@ func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 	return nil
 }
 
-func (o Options) podOf(pod *corev1.Pod, keys consumer.Keys) planner.Pod {
+func (o Options) podOf(pod *corev1.Pod, target layout) planner.Pod {
 	p := planner.Pod{Name: pod.Name, Token: pod.Annotations[restartAnnotation(o.Secret)], Terminating: pod.DeletionTimestamp != nil, Started: pod.CreationTimestamp.Time}
 	if owner := ownerOf(pod); owner != (Workload{}) {
 		p.Owner, p.Restartable = owner.String(), owner.restartable()
@@ -127,7 +142,7 @@ func (o Options) podOf(pod *corev1.Pod, keys consumer.Keys) planner.Pod {
 	}
 	// The new pod of a controller counts as started until the scheduler rejects it.
 	p.Unscheduled = pod.Spec.NodeName == "" && pod.Status.Phase == corev1.PodPending && (rejected || p.Owner == "")
-	use := o.usageOf(&pod.ObjectMeta, &pod.Spec, keys)
+	use := o.usageOf(&pod.ObjectMeta, &pod.Spec, target)
 	switch {
 	case use.Pinned && !use.Mounted:
 		p.Access, p.LastRead = planner.Pinned, lastStart(pod, p.Started)

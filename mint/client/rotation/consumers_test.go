@@ -12,7 +12,7 @@ import (
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
-var plainKeys = Options{}.layoutOf(&corev1.Secret{Data: map[string][]byte{"host": []byte("db")}}, &planner.Record{}).keys
+var plainKeys = Options{}.layoutOf(&corev1.Secret{Data: map[string][]byte{"host": []byte("db")}}, &planner.Record{})
 
 func TestWhenAPodReadsTheSecret(t *testing.T) {
 	const never = -1

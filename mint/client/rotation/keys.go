@@ -22,6 +22,8 @@ type layout struct {
 	// still has, as after a partial revert.
 	logins []consumer.Login
 	keys   consumer.Keys // every key, including those that a switch adds
+
+	usernames []string // of the two credentials
 }
 
 func (o Options) layoutOf(secret *corev1.Secret, record *planner.Record) layout {

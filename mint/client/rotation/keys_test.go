@@ -179,6 +179,16 @@ func TestContainerThatReadsOnlyThePassword(t *testing.T) {
 			n.requireRefusal(scheduled("orders", request), message)
 		})
 	}
+	for name, throughAPI := range map[string]bool{"envFrom": false, "the API": true} {
+		inNewNamespace(t, "a fixed username beside "+name, func(t *testing.T, n *namespace) {
+			n.deploy("orders", deployment{secret: "orders-db", throughAPI: throughAPI, fixedUser: "green"})
+			n.requireRefusal(scheduled("orders"), message)
+		})
+	}
+	inNewNamespace(t, "a fixed username in another database's client", func(t *testing.T, n *namespace) {
+		n.deploy("billing", deployment{secret: "billing-db", fixedUser: "green"})
+		require.NoError(t, n.run(t.Context(), scheduled("orders")))
+	})
 	inNewNamespace(t, "deployed during the run", func(t *testing.T, n *namespace) {
 		n.afterWrite = func(string) { n.deployments["orders"] = onlyPassword }
 		require.ErrorContains(t, n.run(t.Context(), scheduled("orders")), message)

@@ -51,7 +51,8 @@ type account struct {
 type deployment struct {
 	secret, key string
 	annotations map[string]string
-	throughAPI  bool // its spec has no reference
+	throughAPI  bool   // its spec has no reference
+	fixedUser   string // the value of its variable PGUSER
 }
 
 type runningPod struct {
@@ -136,6 +137,9 @@ func (d deployment) template() corev1.PodTemplateSpec {
 	}
 	if d.throughAPI {
 		c = corev1.Container{}
+	}
+	if d.fixedUser != "" {
+		c.Env = append(c.Env, corev1.EnvVar{Name: "PGUSER", Value: d.fixedUser})
 	}
 	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: d.annotations}, Spec: corev1.PodSpec{Containers: []corev1.Container{c}}}
 }

@@ -42,6 +42,7 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 			return nil, err
 		}
 		seen.Logins[i] = loginOf(seen.credentials[i])
+		seen.layout.usernames = append(seen.layout.usernames, seen.Logins[i].Username)
 	}
 	switch err = s.observePods(ctx, seen); {
 	case apierrors.IsForbidden(err) && !s.run.Restarts(): // a restart must list pods to wait for the old ones
@@ -82,7 +83,7 @@ func (s *switcher) observeWorkload(ctx context.Context, seen *observation, name 
 		return err
 	default:
 		seen.noteReads(&object.Spec.Template.Spec)
-		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object, seen.layout.keys)), object.ResourceVersion
+		seen.Workloads, seen.workloadVersions[name] = append(seen.Workloads, s.workloadOf(name, object, seen.layout)), object.ResourceVersion
 	}
 	return nil
 }

@@ -86,9 +86,9 @@ func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersi
 	return err
 }
 
-func (s *switcher) workloadOf(name string, o *consumer.Workload, keys consumer.Keys) planner.Workload {
+func (s *switcher) workloadOf(name string, o *consumer.Workload, target layout) planner.Workload {
 	template := &o.Spec.Template
-	use := s.usageOf(&template.ObjectMeta, &template.Spec, keys)
+	use := s.usageOf(&template.ObjectMeta, &template.Spec, target)
 	w := planner.Workload{
 		Name: name, Token: template.Annotations[restartAnnotation(s.Secret)], Paused: o.Spec.Paused, Manual: o.Manual(),
 		Reads: use.Reads(), Containers: use.containers(), OtherLogin: use.otherLogin,

@@ -21,7 +21,7 @@ func (s *situation) checkContainers(plan *Plan, usernameChanges bool) *Problem {
 		for _, container := range use.OnlyPassword {
 			text := fmt.Sprintf("the container %s of %s reads the password but not the username from secret/%s, and a switch changes both", container, owner, s.Secret)
 			if usernameChanges && s.Leaked == "" {
-				problem = cmp.Or(problem, &Problem{Cause: Invalid, Fix: owner, Text: text + ": have it read the key username too"})
+				problem = cmp.Or(problem, &Problem{Cause: Invalid, Fix: owner, Text: text + ": have it take its username from the Secret"})
 			} else {
 				plan.warn("%s", text)
 			}
@@ -29,13 +29,14 @@ func (s *situation) checkContainers(plan *Plan, usernameChanges bool) *Problem {
 	}
 	var replaced []string // the workloads whose next pods follow their templates
 	for _, w := range s.Observation.Workloads {
-		if w.Reads && slices.Contains(s.workloads, w.Name) {
+		reads := w.Reads || s.readsThroughAPI(&w)
+		if reads && slices.Contains(s.workloads, w.Name) {
 			check(w.Name, w.Containers)
 			replaced = append(replaced, w.Name)
 		}
 	}
 	for i := range s.Pods {
-		if p := &s.Pods[i]; !p.Terminating && !slices.Contains(replaced, p.Owner) {
+		if p := &s.Pods[i]; p.Access != NoAccess && !p.Terminating && !slices.Contains(replaced, p.Owner) {
 			check(cmp.Or(p.Owner, p.String()), p.Containers)
 		}
 	}
