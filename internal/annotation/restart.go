@@ -33,6 +33,16 @@ func SwitchedCredentials(record string) (names []string) {
 	return names
 }
 
+var recordedNamespace = regexp.MustCompile(`"loginNamespace":"([^"]+)"`)
+
+// SwitchedNamespace returns the namespace of those credentials, or "" if they are beside the Secret.
+func SwitchedNamespace(record string) string {
+	if match := recordedNamespace.FindStringSubmatch(record); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
 // RestartedFor reports whether the value of that annotation shows that the Secret held the password of this operation.
 func RestartedFor(value, operationID string) bool {
 	return operationID != "" && strings.HasPrefix(value, operationID)

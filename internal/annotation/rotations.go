@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/prometheus/common/model"
+
+	"github.com/mintlog/mintlog/internal/targetref"
 )
 
 // Rotations declares the scheduled rotations of an AccountSet or a HelmRelease, as a JSON list. The mint server can read
@@ -18,13 +20,16 @@ const RotatesLabel = "mintlog.github.io/rotates"
 // A Rotation says that two credentials take turns in a Secret.
 type Rotation struct {
 	Credentials []string       `json:"credentials"`
-	Secret      string         `json:"secret"`
+	Secret      string         `json:"secret"` // as targetref.Parse reads it
 	Every       model.Duration `json:"every"`
 	// KeepsPrevious means that a switch does not revoke, so each password lasts for two periods.
 	KeepsPrevious bool `json:"keepsPrevious,omitempty"`
 	// LongestPause is the most time between two runs of a schedule that skips days.
 	LongestPause model.Duration `json:"longestPause,omitempty"`
 }
+
+// Target returns the Secret of a rotation that is declared in a namespace.
+func (r Rotation) Target(namespace string) targetref.Ref { return targetref.Parse(r.Secret, namespace) }
 
 // maxRotationsSize bounds the work of the mint server, which parses a tenant's annotation for each account.
 const maxRotationsSize = 8192

@@ -21,10 +21,6 @@ func Actor(a attribution.Actor) string {
 	return text
 }
 
-// SwitchTarget precedes the name of the target Secret in the user agent of a switch, from 0.5.0. It tells exposure that a
-// login rotates, even if the log has only its mint.
-const SwitchTarget = " switch-target/"
-
 // Program formats the product name of a user agent for a terminal.
 func Program(userAgent string) string {
 	const longest = 40

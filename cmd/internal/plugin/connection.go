@@ -48,12 +48,7 @@ func (c *connection) open() (*client, error) {
 		return nil, err
 	}
 	warned := &warnings{terminal: c.terminal}
-	config.WarningHandler = warned
-	config.UserAgent = fmt.Sprintf("kubectl-credentials/%s (%s/%s)", version.Number(), goruntime.GOOS, goruntime.GOARCH)
-	config.QPS = -1 // a command asks what it needs to; priority and fairness are the server's
-	if c.level >= tellRequests {
-		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return teller{next: next, terminal: c.terminal} })
-	}
+	c.prepare(config, warned)
 	typed, err := api.New(config, namespace)
 	if err != nil {
 		return nil, other("", "preparing the connection: %w", err)
@@ -62,6 +57,16 @@ func (c *connection) open() (*client, error) {
 		typed: typed, rest: typed.RESTClient(), config: config, namespace: namespace, warnings: warned,
 		clusterFlags: cli.ClusterArguments(c.flagSet, "cluster", "server", "user"),
 	}, nil
+}
+
+// prepare applies the plugin's settings to the connection to a cluster.
+func (c *connection) prepare(config *rest.Config, warned *warnings) {
+	config.WarningHandler = warned
+	config.UserAgent = fmt.Sprintf("kubectl-credentials/%s (%s/%s)", version.Number(), goruntime.GOOS, goruntime.GOARCH)
+	config.QPS = -1 // a command asks what it needs to; priority and fairness are the server's
+	if c.level >= tellRequests {
+		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return teller{next: next, terminal: c.terminal} })
+	}
 }
 
 // nowhere is the server that kubectl's flags stand for where nothing names one.

@@ -50,11 +50,13 @@ If the engine's operator does not report which password it has applied, set
 --address. The command then checks that the new password logs in, and that the
 old one is refused. --settle only waits, and checks nothing.
 
-The target Secret holds the password in plaintext.`
+The Secret and its workloads can be in another namespace or cluster: see
+--target-namespace and --target-context. It holds the password in plaintext.`
 
 type switchFlags struct {
 	options              rotation.Options
 	login                loginFlags
+	target               targetFlags
 	restart              []string
 	uri, ifOlder, dryRun string
 	timeout              time.Duration
@@ -71,6 +73,7 @@ func newSwitch(c *connection) *cobra.Command {
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --strict-pods --if-older 30d
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --address orders-rw --wait-for-sessions
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --leaked orders.green
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --target-namespace apps --restart auto
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --uri postgresql://orders-rw/orders --dry-run`,
 		Args: twoNames,
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
@@ -82,6 +85,9 @@ func newSwitch(c *connection) *cobra.Command {
 			}
 			client, err := c.open()
 			if err != nil {
+				return err
+			}
+			if s.options.TargetConfig, err = c.targetConfig(s.target, client); err != nil {
 				return err
 			}
 			return s.run(cmd.Context(), client, c.terminal)
@@ -102,6 +108,7 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.DurationVar(&s.timeout, "timeout", 15*time.Minute, "Time limit for the whole switch.")
 	flags.StringVar(&s.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
 	flags.Lookup("dry-run").NoOptDefVal = "server"
+	s.target.add(flags)
 	s.login.Add(cmd)
 	return cmd
 }
@@ -142,6 +149,10 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 	case given("uri-key") && !given("uri"):
 		return usage("--uri-key requires --uri")
 	}
+	if err := s.target.check(cmd.Flags()); err != nil {
+		return err
+	}
+	o.TargetNamespace = s.target.namespace
 	o.Credentials = [2]string{credentialName(args[0]), credentialName(args[1])}
 	o.Idle, o.Leaked, o.DryRun = credentialName(o.Idle), credentialName(o.Leaked), s.dryRun == "server"
 	for _, text := range s.restart {
@@ -226,7 +237,6 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 		}
 		fmt.Fprintln(t.err, printable.Escape(line))
 	}
-	c.config.UserAgent += cli.SwitchTarget + s.options.Secret
 	err := rotation.Switch(ctx, c.config, s.options)
 	if err == nil {
 		if s.options.Leaked != "" && !s.options.DryRun {
@@ -269,10 +279,10 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 	}
 	podHoldsLogin := errors.Is(err, rotation.ErrInUse) && errors.Is(err, rotation.ErrInvalid)
 	unlisted := errors.Is(err, rotation.ErrUnlistedClient) || podHoldsLogin && len(s.restart) == 0
-	if unlisted && s.ifOlder != "" {
+	if unlisted && s.ifOlder != "" && s.options.TargetConfig == nil {
 		cluster, first, _ := strings.Cut(s.options.Credentials[0], ".")
 		_, second, _ := strings.Cut(s.options.Credentials[1], ".")
-		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, Logins: [2]string{first, second}}
+		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, TargetNamespace: s.target.namespace, Logins: [2]string{first, second}}
 		f.hint += "\nIf adopt created this schedule, add the workload with: " + adoptCommand(c, request, "--every", s.ifOlder)
 	}
 	if errors.Is(err, api.ErrEngineUnknown) {

@@ -17,7 +17,7 @@ func TestSwitchDuringAnOutage(t *testing.T) {
 
 func TestSwitchURIFlags(t *testing.T) {
 	for want, flags := range map[string][]string{
-		"only the last --uri is used":             {"--uri=postgresql://db/a", "--uri=postgresql://app:hidden@db/b"},
+		"only the last --uri is used":    {"--uri=postgresql://db/a", "--uri=postgresql://app:hidden@db/b"},
 		"without a username or password": {"--uri=postgresql://db/a?user=app&password=hidden"},
 	} {
 		r := newServer(t).command(t, append([]string{"switch", "orders.blue", "orders.green", "--to-secret=orders-db"}, flags...)...)

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/consumer"
+	"github.com/mintlog/mintlog/internal/targetref"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
@@ -51,7 +52,7 @@ func loginOf(c *v1alpha1.Credential) planner.Login {
 	origin := c.Status.Password.Origin
 	l := planner.Login{
 		Password: passwordOf(c), MayBeInUse: client.MayBeInUse(c), Overwritten: client.Overwritten(c),
-		Minted: origin == v1alpha1.OriginMinted, Revoked: origin == v1alpha1.OriginRevoked, TargetSecret: c.Spec.TargetSecret,
+		Minted: origin == v1alpha1.OriginMinted, Revoked: origin == v1alpha1.OriginRevoked, Declared: targetref.Parse(c.Spec.TargetSecret, c.Namespace),
 	}
 	neverShown := l.Revoked || origin == v1alpha1.OriginNotIssued
 	l.Issued = !neverShown || l.ID == "" || l.Overwritten

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
@@ -35,6 +36,10 @@ type Options struct {
 	Credentials [2]string
 	// Secret names the target Secret, which is created if it does not exist. Every key that holds the login is rewritten.
 	Secret string
+	// TargetNamespace has the Secret, the workloads and the pods. The default is Namespace.
+	TargetNamespace string
+	// TargetConfig, if set, is the connection to the cluster that has them. That cluster needs no mintlog.
+	TargetConfig *rest.Config
 	// URI is a connection URI without user information. If set, it is completed and stored under URIKey.
 	URI    *url.URL
 	URIKey string

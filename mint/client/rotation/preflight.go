@@ -46,6 +46,9 @@ func (s *switcher) preflight(ctx context.Context, seen *observation, plan *plann
 		s.reportOnce("Warning: cannot check which pods use secret/%s without permission to list pods.", s.Secret)
 	}
 	s.warn(plan.Warnings...)
+	if s.run.Ref.IsRemote() && !plan.NotDue {
+		s.reportOnce("The target is %s.", s.run.Ref.Describe())
+	}
 	if !plan.NotDue {
 		s.reportOnce("Checked permissions; %s.", plan.Summary)
 	}

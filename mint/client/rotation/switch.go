@@ -62,11 +62,11 @@ type switcher struct {
 // earlier switch is unfinished, it finishes that one, and begins another only if the options still call for it. It acts
 // with the identity in config. Once its first checks have passed, it waits and retries reads until ctx ends.
 func Switch(ctx context.Context, config *rest.Config, options Options) error {
-	s, err := newSwitcher(config, options)
+	ctx = logr.NewContext(ctx, logr.Discard()) // verbose client-go logging would print the Secret
+	s, err := newSwitcher(ctx, config, options)
 	if err != nil {
 		return err
 	}
-	ctx = logr.NewContext(ctx, logr.Discard()) // verbose client-go logging would print the Secret
 	for {
 		if done, err := s.advance(ctx); done || err != nil {
 			return err
@@ -74,24 +74,29 @@ func Switch(ctx context.Context, config *rest.Config, options Options) error {
 	}
 }
 
-func newSwitcher(config *rest.Config, o Options) (*switcher, error) {
+func newSwitcher(ctx context.Context, config *rest.Config, o Options) (*switcher, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	core, err := corev1client.NewForConfig(config)
+	target, err := o.locateTarget(ctx, config)
 	if err != nil {
 		return nil, err
 	}
-	s := &switcher{Options: o, secrets: core.Secrets(o.Namespace), pods: core.Pods(o.Namespace), reported: map[string]bool{}, known: map[passwordKey]string{}}
-	s.verdicts = map[consumer.Login]verdict{}
-	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
-		Secret: o.Secret, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
-		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder, WaitForSessions: o.WaitForSessions,
-	}}
-	if s.objects, err = dynamic.NewForConfig(config); err != nil {
+	targetConfig := namingTarget(cmp.Or(o.TargetConfig, config), target)
+	core, err := corev1client.NewForConfig(targetConfig)
+	if err != nil {
 		return nil, err
 	}
-	s.credentials, err = client.New(config, o.Namespace)
+	s := &switcher{Options: o, secrets: core.Secrets(o.targetNamespace()), pods: core.Pods(o.targetNamespace()), reported: map[string]bool{}, known: map[passwordKey]string{}}
+	s.verdicts = map[consumer.Login]verdict{}
+	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
+		Secret: o.Secret, Ref: target, Namespace: o.Namespace, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
+		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder, WaitForSessions: o.WaitForSessions,
+	}}
+	if s.objects, err = dynamic.NewForConfig(targetConfig); err != nil {
+		return nil, err
+	}
+	s.credentials, err = client.New(namingTarget(config, target), o.Namespace)
 	return s, err
 }
 

@@ -41,7 +41,7 @@ func TestLeakedRevokeWithoutEngineStatus(t *testing.T) {
 	}))
 	defer server.Close()
 	revoke := func(leaked string, settle time.Duration) (output string) {
-		s, err := newSwitcher(&rest.Config{Host: server.URL}, Options{Namespace: "shop", Credentials: [2]string{"db.blue", "db.green"},
+		s, err := newSwitcher(t.Context(), &rest.Config{Host: server.URL}, Options{Namespace: "shop", Credentials: [2]string{"db.blue", "db.green"},
 			Secret: "db", Leaked: leaked, Settle: settle, Progress: func(line string) { output += line + "\n" }})
 		require.NoError(t, err)
 		step := &planner.Step{Action: planner.Revoke, Warnings: []string{"a pod loses its login"}}

@@ -26,6 +26,9 @@ import (
 const (
 	stateAnnotation = annotation.Switch // holds a planner.Record
 	stateVersion    = 1
+	// remoteStateVersion marks a Secret whose logins are in another namespace or cluster. Releases before 0.7.0 refuse it, and
+	// so cannot take it for one of the logins beside it.
+	remoteStateVersion = 2
 	// Flux removes fields whose manager's name starts with "kubectl".
 	fieldManager = "mintlog-switch"
 	// rollbackKey is the key of the target Secret that holds a rollback while a switch is unfinished.
@@ -77,9 +80,9 @@ func (o Options) targetOf(secret *corev1.Secret, saved *rollback) (planner.Targe
 	t.Controller = consumer.Writer(secret)
 	if text, found := secret.Annotations[stateAnnotation]; found {
 		switch err := json.Unmarshal([]byte(text), &t.Record); {
-		case t.Version > stateVersion:
+		case t.Version > remoteStateVersion:
 			return t, fmt.Errorf("the %s annotation of secret/%s has version %d, which requires a newer release", stateAnnotation, o.Secret, t.Version)
-		case err != nil || t.Version != stateVersion:
+		case err != nil || t.Version < stateVersion:
 			return t, fmt.Errorf("the %s annotation of secret/%s is invalid: remove it to start over", stateAnnotation, o.Secret)
 		}
 	}
@@ -170,7 +173,10 @@ func (s *switcher) writeTarget(ctx context.Context, seen *observation, record pl
 			return nil, err
 		}
 	}
-	record.Version = stateVersion
+	record.Version, record.Placement = stateVersion, s.run.Placement()
+	if s.run.Ref.IsRemote() {
+		record.Version = remoteStateVersion
+	}
 	record.PreviousDigest = seen.Target.DigestOf(record.Previous)
 	record.PreviousWorked = record.Revoke && s.verdicts[s.knownLogin(record.Previous)] == accepted
 	text, err := json.Marshal(record)

@@ -50,7 +50,7 @@ func names(workloads []Workload) (texts []string) {
 // resource returns the client for a workload's KIND/NAME, and its name.
 func (s *switcher) resource(workload string) (dynamic.ResourceInterface, string) {
 	kind, name, _ := strings.Cut(workload, "/")
-	return s.objects.Resource(appsv1.SchemeGroupVersion.WithResource(kind + "s")).Namespace(s.Namespace), name
+	return s.objects.Resource(appsv1.SchemeGroupVersion.WithResource(kind + "s")).Namespace(s.targetNamespace()), name
 }
 
 func (s *switcher) readWorkload(ctx context.Context, workload string) (*consumer.Workload, error) {

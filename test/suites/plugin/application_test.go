@@ -40,6 +40,10 @@ type application struct {
 	kube kubernetes.Interface
 	name string
 
+	// The Secret and the Deployment are here.
+	clients         kubernetes.Interface
+	clientNamespace string
+
 	mu                        sync.Mutex
 	changed                   bool              // an account has changed since the engine's last step
 	engine                    map[string]string // applied hashes by username
@@ -55,6 +59,7 @@ func newApplication(t *testing.T) *application {
 	t.Helper()
 	short := fmt.Sprint("a", applications.Add(1))
 	a := &application{t: t, ctx: t.Context(), kube: cluster.Kubernetes(sandbox.ClusterAdmin, 0), name: "db-" + short, engine: map[string]string{}, pods: map[string]login{}}
+	a.clients, a.clientNamespace = a.kube, namespace
 	_, err := cluster.InstallRelease(a.ctx, namespace, "DB", short, sandbox.Values("blue", "green"))
 	require.NoError(t, err)
 	cronJob, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy/examples/rotation/cronjob.yaml"))
@@ -106,7 +111,7 @@ func (a *application) editTarget(edit func(*corev1.Secret)) {
 }
 
 func (a *application) target() login {
-	secret, err := a.kube.CoreV1().Secrets(namespace).Get(a.ctx, a.name+"-db", metav1.GetOptions{})
+	secret, err := a.clients.CoreV1().Secrets(a.clientNamespace).Get(a.ctx, a.name+"-db", metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return login{}
 	}
@@ -153,7 +158,7 @@ func (a *application) applyPasswords() {
 }
 
 func (a *application) deployment() *appsv1.Deployment {
-	d, err := a.kube.AppsV1().Deployments(namespace).Get(a.ctx, a.name, metav1.GetOptions{})
+	d, err := a.clients.AppsV1().Deployments(a.clientNamespace).Get(a.ctx, a.name, metav1.GetOptions{})
 	assert.NoError(a.t, err)
 	return d
 }
@@ -172,11 +177,11 @@ func (a *application) startPod() {
 		pod := &corev1.Pod{ObjectMeta: d.Spec.Template.ObjectMeta, Spec: d.Spec.Template.Spec}
 		pod.Name = name
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(d, appsv1.SchemeGroupVersion.WithKind("Deployment"))}
-		_, err := a.kube.CoreV1().Pods(namespace).Create(a.ctx, pod, metav1.CreateOptions{})
+		_, err := a.clients.CoreV1().Pods(a.clientNamespace).Create(a.ctx, pod, metav1.CreateOptions{})
 		assert.NoError(a.t, err)
 		a.pods[name] = a.target()
 	}
-	_, err := a.kube.AppsV1().Deployments(namespace).UpdateStatus(a.ctx, d, metav1.UpdateOptions{})
+	_, err := a.clients.AppsV1().Deployments(a.clientNamespace).UpdateStatus(a.ctx, d, metav1.UpdateOptions{})
 	assert.NoError(a.t, err)
 }
 
@@ -188,7 +193,7 @@ func (a *application) stopOldPods() {
 	newest := fmt.Sprint(a.name, "-", a.deployment().Status.ObservedGeneration)
 	for name := range a.pods {
 		if name != newest {
-			assert.NoError(a.t, a.kube.CoreV1().Pods(namespace).Delete(a.ctx, name, metav1.DeleteOptions{}))
+			assert.NoError(a.t, a.clients.CoreV1().Pods(a.clientNamespace).Delete(a.ctx, name, metav1.DeleteOptions{}))
 			delete(a.pods, name)
 		}
 	}

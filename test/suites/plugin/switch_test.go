@@ -150,7 +150,7 @@ func TestSwitchRejectsUnsuitableObjectsBeforeAnyChange(t *testing.T) {
 	a.patchDeployment(`[{"op":"remove","path":"/spec/paused"}]`)
 	a.editTarget(func(s *corev1.Secret) { s.Immutable = new(true) })
 	assert.Zero(t, a.run(nil).require(t, 1, "immutable").writes)
-	for state, want := range map[string]string{`{"version":2,"active":[]}`: "newer release", "{": "is invalid"} {
+	for state, want := range map[string]string{`{"version":3,"active":[]}`: "newer release", "{": "is invalid"} {
 		a.editTarget(func(s *corev1.Secret) { s.Annotations = map[string]string{"mintlog.github.io/switch": state} })
 		assert.Zero(t, a.run(nil).require(t, 1, want).writes)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/targetref"
 )
 
 // An Observation is what a run has read. The Secret did not change while the rest was read.
@@ -43,8 +44,8 @@ type Login struct {
 	// Issued means that somebody may know the password. MayBeInUse also doubts restored accounts.
 	Issued, MayBeInUse           bool
 	Minted, Revoked, Overwritten bool
-	Unapplied                    string // why the engine has not applied the password, if it reports that
-	TargetSecret                 string // the Secret of its declared rotation
+	Unapplied                    string        // why the engine has not applied the password, if it reports that
+	Declared                     targetref.Ref // the Secret of its declared rotation, if any
 	// Sessions is nil until a step has asked for it.
 	Sessions *Sessions
 }

@@ -16,6 +16,9 @@ func (s *situation) refuseOwnership() Step { return refuse(s.checkOwnership()) }
 // because many databases have the same ones.
 func (s *situation) checkOwnership() *Problem {
 	t := &s.Target
+	if problem := s.checkPlacement(); problem != nil {
+		return problem
+	}
 	holder := cmp.Or(t.Active.Credential, t.Claim.Replaces.Credential)
 	switch {
 	case holder != "" && s.login(holder) == nil:
@@ -24,11 +27,11 @@ func (s *situation) checkOwnership() *Problem {
 		return nil
 	case t.Controller != "":
 		return invalid("secret/%s is written by %s, which would put a revoked password back: choose another Secret", s.Secret, t.Controller)
-	case s.Leaked != "" && s.intact(): // planLeak warns instead
+	case s.Leaked != "" && s.intact() && !s.Ref.IsRemote(): // planLeak warns instead
 		return nil
 	}
 	if evidence := s.otherTarget(); evidence != "" {
-		return invalid("%s, and two Secrets cannot share a pair of logins: check --to-secret", evidence)
+		return invalid("%s, and two Secrets cannot share a pair of logins: check --to-secret and the target's flags, which name %s", evidence, s.Ref.Describe())
 	}
 	return nil
 }
@@ -37,8 +40,8 @@ func (s *situation) checkOwnership() *Problem {
 func (s *situation) otherTarget() string {
 	for i := range s.Logins {
 		l := &s.Logins[i]
-		if l.TargetSecret != "" && l.TargetSecret != s.Secret {
-			return fmt.Sprintf("the application's %s annotation assigns %s to secret/%s", annotation.Rotations, l.Credential, l.TargetSecret)
+		if l.Declared.Name != "" && l.Declared != s.Ref {
+			return fmt.Sprintf("the application's %s annotation assigns %s to %s", annotation.Rotations, l.Credential, l.Declared.Describe())
 		}
 		for j := range s.Pods {
 			for secret, token := range s.Pods[j].OtherTokens {

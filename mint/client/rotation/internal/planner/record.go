@@ -9,6 +9,7 @@ import (
 // A Record is the state of a switch, stored as JSON on the target Secret. Earlier releases drop the fields they do not know.
 type Record struct {
 	Version int `json:"version"`
+	Placement
 	// Active is the password in the Secret, and Previous the one it replaced.
 	Active   Password `json:"active,omitzero"`
 	Previous Password `json:"previous,omitzero"`
@@ -39,6 +40,12 @@ type Record struct {
 	RestartID string `json:"restartID,omitempty"`
 	// Claim is set from before the mint until the update of the Secret.
 	Claim Claim `json:"claim,omitzero"`
+}
+
+// A Placement is set if the Secret is not in the namespace of its logins.
+type Placement struct {
+	LoginNamespace string `json:"loginNamespace,omitempty"`
+	Location       string `json:"location,omitempty"` // of the Secret, as a targetref.Ref
 }
 
 // Unfinished reports whether restarts or a revoke are outstanding.

@@ -76,9 +76,10 @@ func (s *situation) planSwitch(plan *Plan, c choice) *Problem {
 	if s.held != nil && s.held.Unapplied != "" { // the cause may last, and the wait names it only when it times out
 		plan.warn("%s: %s", s.held.Credential, s.held.Unapplied)
 	}
-	if problem := s.checkIdle(c.next); problem != nil {
+	if problem := cmp.Or(s.checkIdle(c.next), s.checkOtherHolders(c.next)); problem != nil {
 		return problem
 	}
+	s.warnIfUndeclared(plan)
 	usernameChanges := t.HasPassword && t.Username != c.next.Username
 	problem := cmp.Or(s.checkWorkloads(plan), s.checkContainers(plan, usernameChanges), s.checkMint(plan, c.next), s.checkDeparted(plan, c.next))
 	if old := s.login(c.previous.Credential); old != nil && old.ID == c.previous.ID && s.Restarts() {

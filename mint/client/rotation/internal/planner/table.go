@@ -15,7 +15,11 @@
 // TestModel explores this package against a simulated cluster. Extend that model with every new state.
 package planner
 
-import "time"
+import (
+	"time"
+
+	"github.com/mintlog/mintlog/internal/targetref"
+)
 
 // A row maps an observed state to the next step. The first row that applies decides.
 type row struct {
@@ -49,7 +53,9 @@ var table = []row{
 // A Request is what the user asked for.
 type Request struct {
 	Secret      string
-	Restart     []string // KIND/NAME
+	Ref         targetref.Ref // of Secret
+	Namespace   string        // of the logins
+	Restart     []string      // KIND/NAME
 	AutoRestart bool
 	StrictPods  bool
 	Abort       bool
