@@ -50,9 +50,13 @@ func newAdopt(c *connection) *cobra.Command {
 		Long:  adoptHelp,
 		Example: `  kubectl credentials adopt cluster/orders --every 30d
   kubectl credentials adopt cluster/orders --every 30d --dry-run -o yaml
+  kubectl credentials adopt cluster/orders --every 30d --target-namespace apps
   kubectl credentials adopt cluster/orders --disable-old-login`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("target-namespace") && f.request.TargetNamespace == "" {
+				return usage("--target-namespace must not be empty")
+			}
 			if err := f.parse(args); err != nil {
 				return err
 			}
@@ -68,6 +72,8 @@ func newAdopt(c *connection) *cobra.Command {
 	flags.StringVar(&f.request.Schedule, "schedule", "", "Cron schedule on which to check whether a rotation is due. Defaults to the CronJob's own, or else to 03:17 daily (hourly if --every is under 7d).")
 	flags.StringVar(&f.request.TimeZone, "time-zone", "", "Time zone of the schedule, such as Europe/Berlin. Defaults to the CronJob's own, or else to UTC.")
 	flags.StringVar(&f.request.Secret, "to-secret", "", "Secret that the clients move to. Defaults to NAME-db.")
+	flags.StringVar(&f.request.TargetNamespace, "target-namespace", "", "Namespace of the clients, if they read a copy of the owner's Secret outside the Cluster's namespace.")
+	flags.StringVar(&f.request.Copy, "from-secret", "", "Name of that copy. Defaults to the name of the owner's Secret.")
 	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new PostgreSQL roles.")
 	flags.BoolVar(&f.request.Prepare, "prepare", false, "Stop once the new Secret holds a login, so that you can move the clients yourself or in Git.")
 	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "After an adoption, reject the owner with a pg_hba rule, or with NOLOGIN if the Cluster cannot be edited. Refuses while it has sessions, or anything references its Secret.")
@@ -114,9 +120,11 @@ func (f *adoptFlags) parse(args []string) error {
 		return usage("--output must be yaml, and requires --dry-run")
 	case f.timeout <= 0:
 		return usage("--timeout must be positive")
+	case r.Copy != "" && r.TargetNamespace == "":
+		return usage("--from-secret requires --target-namespace")
 	}
 	r.Logins = [2]string(f.logins)
-	return nil
+	return checkTargetNamespace(r.TargetNamespace)
 }
 
 const nothingChanged = "Nothing was changed."
@@ -124,6 +132,9 @@ const nothingChanged = "Nothing was changed."
 func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	say := func(line string) { fmt.Fprintln(t.err, printable.Escape(line)) }
 	f.request.Namespace = c.namespace
+	if f.request.TargetNamespace == c.namespace {
+		f.request.TargetNamespace, f.request.Copy = "", ""
+	}
 	adopter, err := adopt.New(c.config, f.request, say)
 	if err != nil {
 		return other("", "preparing the connection: %w", err)
@@ -256,11 +267,11 @@ func (f *adoptFlags) outcome(c *client, plan *adopt.Plan) string {
 	case r.DisableOldLogin:
 		return "The old login is disabled."
 	case r.Prepare:
-		return fmt.Sprintf("secret/%s holds a login. Move the clients to it, then run the command without --prepare.", r.Secret)
+		return fmt.Sprintf("%s holds a login. Move the clients to it, then run the command without --prepare.", r.Target().Describe())
 	case !plan.OldLoginEnabled():
-		return fmt.Sprintf("The rotation of secret/%s is set to every %s.", r.Secret, r.Every)
+		return fmt.Sprintf("The rotation of %s is set to every %s.", r.Target().Describe(), r.Every)
 	}
-	return fmt.Sprintf("The rotation of secret/%s is set to every %s. The old login still works; to disable it, run: %s", r.Secret, r.Every, adoptCommand(c, r, "--disable-old-login"))
+	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(c, r, "--disable-old-login"))
 }
 
 // adoptCommand suggests another run for the same Cluster, Secret and logins.
@@ -268,6 +279,12 @@ func adoptCommand(c *client, r adopt.Request, flags ...string) string {
 	words := append([]string{"adopt", "cluster/" + r.Cluster}, flags...)
 	if r.Secret != r.Cluster+"-db" {
 		words = append(words, "--to-secret", r.Secret)
+	}
+	if r.TargetNamespace != "" {
+		words = append(words, "--target-namespace", r.TargetNamespace)
+	}
+	if r.Copy != "" {
+		words = append(words, "--from-secret", r.Copy)
 	}
 	if r.Logins != [2]string{"blue", "green"} {
 		words = append(words, "--logins", strings.Join(r.Logins[:], ","))

@@ -52,7 +52,9 @@ spec:
           - {action: FailJob, onExitCodes: {containerName: switch, operator: In, values: [2, 3, 4]}}
       template:
         metadata:
-          labels: {policy.cozystack.io/allow-to-apiserver: "true"} # required by Cozystack's network policy
+          labels:
+            mintlog.github.io/rotates: orders # selected by networkpolicy.yaml
+            policy.cozystack.io/allow-to-apiserver: "true" # required by Cozystack's network policy
         spec:
           serviceAccountName: orders-rotation
           restartPolicy: Never

@@ -40,10 +40,10 @@ func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
 		case awaitLogins:
 			err = a.authorizeLogins(ctx, "get", "")
 		case fillSecret, copyKeys:
-			secret := authorizationv1.ResourceAttributes{Verb: "update", Resource: "secrets", Name: a.Secret}
+			secret := authorizationv1.ResourceAttributes{Namespace: a.clientNamespace(), Verb: "update", Resource: "secrets", Name: a.Secret}
 			err = errors.Join(a.authorizeLogins(ctx, "get", ""), a.authorizeLogins(ctx, "create", v1alpha1.MintSubresource), a.authorize(ctx, secret))
 			if err == nil && p.state.target == nil {
-				err = a.authorize(ctx, authorizationv1.ResourceAttributes{Verb: "create", Resource: "secrets"})
+				err = a.authorize(ctx, authorizationv1.ResourceAttributes{Namespace: a.clientNamespace(), Verb: "create", Resource: "secrets"})
 			}
 		}
 		if err != nil {
@@ -57,7 +57,7 @@ func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
 var ErrForbidden = errors.New("missing permission")
 
 func (a *Adopter) authorize(ctx context.Context, request authorizationv1.ResourceAttributes) error {
-	request.Namespace = a.Namespace
+	request.Namespace = cmp.Or(request.Namespace, a.Namespace)
 	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &request}}
 	review, err := a.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
 	if err != nil || review.Status.Allowed {
@@ -131,7 +131,7 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 		return err
 	case fillSecret:
 		err := rotation.Switch(ctx, a.config, rotation.Options{
-			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret,
+			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret, TargetNamespace: a.TargetNamespace,
 			IfOlder: math.MaxInt64, Progress: func(line string) { a.Progress("  " + line) },
 		})
 		if errors.Is(err, rotation.ErrUnlistedClient) { // a switch has written the Secret, and the CronJob finishes it
@@ -139,7 +139,7 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 		}
 		return err
 	case copyKeys:
-		return a.copyKeys(ctx, p.state.source)
+		return a.copyKeys(ctx, p)
 	case runTrial:
 		return a.runTrial(ctx)
 	case awaitRollout:
@@ -178,8 +178,9 @@ func (a *Adopter) grant(ctx context.Context, p *Plan, dryRun bool) error {
 
 func (a *Adopter) write(ctx context.Context, step Step, dryRun ...string) error {
 	o := step.object
+	resource := a.dynamic.Resource(resources[o.GetKind()]).Namespace(cmp.Or(o.GetNamespace(), a.Namespace))
 	if step.action == create {
-		_, err := a.resource(o.GetKind()).Create(ctx, o, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
+		_, err := resource.Create(ctx, o, metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun})
 		return err
 	}
 	patchType, content := types.MergePatchType, any(o.Object)
@@ -196,7 +197,7 @@ func (a *Adopter) write(ctx context.Context, step Step, dryRun ...string) error 
 	}
 	body, err := json.Marshal(content)
 	if err == nil {
-		_, err = a.resource(o.GetKind()).Patch(ctx, o.GetName(), patchType, body, metav1.PatchOptions{FieldManager: fieldManager, DryRun: dryRun})
+		_, err = resource.Patch(ctx, o.GetName(), patchType, body, metav1.PatchOptions{FieldManager: fieldManager, DryRun: dryRun})
 	}
 	return err
 }
@@ -222,7 +223,7 @@ func (a *Adopter) pendingLogins(ctx context.Context) (string, error) {
 }
 
 func (a *Adopter) pendingMove(ctx context.Context, p *Plan, workload *object) (string, error) {
-	objects, err := a.list(ctx, a.Namespace, workload.GetKind(), "ReplicaSet", "Pod")
+	objects, err := a.list(ctx, a.clientNamespace(), workload.GetKind(), "ReplicaSet", "Pod")
 	if err != nil {
 		return "", err
 	}
@@ -234,15 +235,15 @@ func (a *Adopter) pendingMove(ctx context.Context, p *Plan, workload *object) (s
 		if c.GetUID() != workload.GetUID() {
 			continue
 		}
-		if c.reads(p.cluster.ownerSecret) {
+		if c.reads(p.oldSecret()) {
 			return "", fmt.Errorf("the change to %s was reverted", describe(workload))
 		}
 		if pending := c.pendingRollout(); pending != "" {
 			return describe(workload) + ": " + pending, nil
 		}
 	}
-	if pod := podReading(clients, workload, p.cluster.ownerSecret); pod != nil {
-		return fmt.Sprintf("%s still reads secret/%s", describe(pod), p.cluster.ownerSecret), nil
+	if pod := podReading(clients, workload, p.oldSecret()); pod != nil {
+		return fmt.Sprintf("%s still reads secret/%s", describe(pod), p.oldSecret()), nil
 	}
 	return "", nil
 }

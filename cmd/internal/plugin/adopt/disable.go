@@ -46,7 +46,7 @@ func (p *Plan) usesNoLogin() bool {
 }
 
 func (p *Plan) planDisabling() {
-	owner, old := p.cluster.owner, p.cluster.ownerSecret
+	owner, old := p.cluster.owner, p.oldSecret()
 	if !holdsLogin(p.state.target) {
 		p.obstacle("secret/%s holds no login: adopt the Cluster first", p.Secret)
 	}
@@ -63,8 +63,8 @@ func (p *Plan) planDisabling() {
 	if sessions := p.state.roles[owner].Sessions; sessions > 0 {
 		p.obstacle("%s has open sessions (%d): find their clients in pg_stat_activity", owner, sessions)
 	}
-	if p.state.target != nil && annotation.Copied(p.state.source.Annotations) && !annotation.Copied(p.state.target.Annotations) {
-		p.obstacle("secret/%s is copied to other namespaces and secret/%s is not, so clients there would lose their login: move them, or remove the annotation that allows the copies", old, p.Secret)
+	if p.state.target != nil && annotation.Copied(p.state.owner.Annotations) && !annotation.Copied(p.state.target.Annotations) {
+		p.obstacle("secret/%s is copied to other namespaces and secret/%s is not, so clients there would lose their login: move them, or remove the annotation that allows the copies", p.cluster.ownerSecret, p.Secret)
 	}
 	if p.usesNoLogin() {
 		p.add(Step{action: execute, sql: "ALTER ROLE " + identifier(owner) + " NOLOGIN;"}, "Disable the login %s, with ALTER ROLE NOLOGIN", owner)

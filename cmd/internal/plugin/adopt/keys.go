@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -28,11 +29,15 @@ func dataOf(secret *corev1.Secret) map[string][]byte {
 
 func holdsLogin(secret *corev1.Secret) bool { return len(dataOf(secret)[passwordKey]) > 0 }
 
-// rewrittenKeys returns each key of the owner's Secret, with another login in place of the owner's.
-func rewrittenKeys(source *corev1.Secret, next consumer.Login) consumer.Keys {
-	data := consumer.DataOf(source)
-	keys := data.Rewrite(data.Login(), next)
-	for name, value := range source.Data {
+// sourceKeys returns each key that the clients read now, with another login in place of the owner's.
+func (p *Plan) sourceKeys(next consumer.Login) consumer.Keys {
+	return rewrittenKeys(p.state.source, consumer.Data(p.state.owner.Data).Login(), next)
+}
+
+// rewrittenKeys returns every key of a Secret, including those that it declares unrelated.
+func rewrittenKeys(secret *corev1.Secret, old, next consumer.Login) consumer.Keys {
+	keys := consumer.DataOf(secret).Rewrite(old, next)
+	for name, value := range secret.Data {
 		if _, related := keys[name]; !related {
 			keys[name] = consumer.Key{Value: value}
 		}
@@ -45,13 +50,13 @@ var placeholderLogin = consumer.Login{Username: "username", Password: "password"
 
 // missingKeys returns the keys that only the owner's Secret has, with the target's login in place of the owner's. It omits
 // those that cannot be rewritten, and names them.
-func missingKeys(source *corev1.Secret, target consumer.Data) (missing map[string][]byte, uncertain []string) {
+func (p *Plan) missingKeys(target consumer.Data) (missing map[string][]byte, uncertain []string) {
 	missing = map[string][]byte{}
 	next := target.Login()
 	if next.Password == "" {
 		next = placeholderLogin
 	}
-	keys := rewrittenKeys(source, next)
+	keys := p.sourceKeys(next)
 	for _, name := range slices.Sorted(maps.Keys(keys)) {
 		switch _, exists := target[name]; {
 		case exists, consumer.IsStandardKey(name):
@@ -66,12 +71,12 @@ func missingKeys(source *corev1.Secret, target consumer.Data) (missing map[strin
 
 // planKeys leaves a Secret that already rotates alone until a client needs more keys, because the image of 0.5.0 refuses them.
 func (p *Plan) planKeys() {
-	old, target := p.cluster.ownerSecret, dataOf(p.state.target)
-	missing, uncertain := missingKeys(p.state.source, target)
+	old, target := p.oldSecret(), dataOf(p.state.target)
+	missing, uncertain := p.missingKeys(target)
 	for _, key := range uncertain {
 		p.note("the key %q of secret/%s is not copied, because it may hold the login and cannot be rewritten", key, old)
 	}
-	sourceKeys := rewrittenKeys(p.state.source, placeholderLogin)
+	sourceKeys := p.sourceKeys(placeholderLogin)
 	for _, key := range slices.Sorted(maps.Keys(missing)) {
 		if sourceKeys[key].Word {
 			p.note("the key %q of secret/%s has a word that equals the owner's name, and that word is copied unchanged", key, old)
@@ -81,6 +86,9 @@ func (p *Plan) planKeys() {
 		return c.reads(old) || slices.ContainsFunc(c.keys(p.Secret), func(key string) bool { return missing[key] != nil })
 	})
 	rotates := p.cronJob() != nil && len(target) > 2
+	if copyWasDeleted := p.TargetNamespace != "" && p.state.source == p.state.owner; copyWasDeleted && p.cronJob() != nil {
+		rotates = true // the owner's Secret may have keys that the copy never had
+	}
 	if len(missing) > 0 && (needed || !rotates) {
 		if installed := p.state.installation; installed.isBefore(rewritesKeysSince) {
 			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", installed.image())
@@ -89,8 +97,8 @@ func (p *Plan) planKeys() {
 	}
 }
 
-func (a *Adopter) copyKeys(ctx context.Context, source *corev1.Secret) error {
-	secrets := a.typed.CoreV1().Secrets(a.Namespace)
+func (a *Adopter) copyKeys(ctx context.Context, p *Plan) error {
+	secrets := a.typed.CoreV1().Secrets(a.clientNamespace())
 	target, err := secrets.Get(ctx, a.Secret, metav1.GetOptions{})
 	if err != nil {
 		return err
@@ -98,7 +106,7 @@ func (a *Adopter) copyKeys(ctx context.Context, source *corev1.Secret) error {
 	if !holdsLogin(target) {
 		return fmt.Errorf("secret/%s has lost its login", a.Secret)
 	}
-	missing, _ := missingKeys(source, target.Data)
+	missing, _ := p.missingKeys(target.Data)
 	maps.Copy(target.Data, missing)
 	_, err = secrets.Update(ctx, target, metav1.UpdateOptions{FieldManager: fieldManager})
 	return err
@@ -106,9 +114,9 @@ func (a *Adopter) copyKeys(ctx context.Context, source *corev1.Secret) error {
 
 // plannedKeys returns what each key of the new Secret holds once the plan is applied.
 func (p *Plan) plannedKeys() consumer.Keys {
-	keys := rewrittenKeys(p.state.source, placeholderLogin)
+	keys := p.sourceKeys(placeholderLogin)
 	if target := p.state.target; target != nil {
-		maps.Copy(keys, rewrittenKeys(target, placeholderLogin))
+		maps.Copy(keys, rewrittenKeys(target, consumer.Data(target.Data).Login(), placeholderLogin))
 	}
 	keys[usernameKey], keys[passwordKey] = consumer.Key{Username: true}, consumer.Key{Password: true}
 	return keys
@@ -116,8 +124,8 @@ func (p *Plan) plannedKeys() consumer.Keys {
 
 // checkKeys returns the reasons why a client could not log in with the new Secret.
 func (p *Plan) checkKeys(c client) (problems []string) {
-	old := p.cluster.ownerSecret
-	_, uncertain := missingKeys(p.state.source, dataOf(p.state.target))
+	old := p.oldSecret()
+	_, uncertain := p.missingKeys(dataOf(p.state.target))
 	for _, key := range uncertain {
 		if slices.Contains(c.keys(old, p.Secret), key) || slices.Contains(c.keys(old), consumer.AllKeys) {
 			problems = append(problems, fmt.Sprintf("it reads the key %q, which cannot be rewritten with certainty: %s", key, consumer.UncertainKeyRemedy))
@@ -130,15 +138,19 @@ func (p *Plan) checkKeys(c client) (problems []string) {
 }
 
 // isForeign reports whether the target Secret exists for another purpose. A run of 0.5.0 may have left the address in it.
-func isForeign(target, source *corev1.Secret, credentials [2]string) bool {
+func (p *Plan) isForeign() bool {
+	target, source, credentials := p.state.target, p.state.source, p.credentials()
 	if target == nil {
 		return false
 	}
 	if record := target.Annotations[annotation.Switch]; record != "" {
+		if cmp.Or(annotation.SwitchedNamespace(record), p.clientNamespace()) != p.Namespace {
+			return true
+		}
 		named := annotation.SwitchedCredentials(record)
 		return len(named) == 0 || slices.ContainsFunc(named, func(name string) bool { return !slices.Contains(credentials[:], name) })
 	}
-	sourceKeys := rewrittenKeys(source, placeholderLogin)
+	sourceKeys := p.sourceKeys(placeholderLogin)
 	for key, value := range target.Data {
 		if string(value) != string(source.Data[key]) || sourceKeys[key].HoldsLogin() {
 			return true

@@ -33,6 +33,9 @@ func (p *Plan) Manifests() (string, error) {
 			}
 			kind := step.object.GroupVersionKind()
 			target := map[string]string{"group": kind.Group, "kind": kind.Kind, "name": step.object.GetName()}
+			if namespace := step.object.GetNamespace(); namespace == p.TargetNamespace && namespace != "" {
+				target["namespace"] = namespace
+			}
 			patches = append(patches, map[string]any{"target": target, "patch": string(operations)})
 		}
 	}

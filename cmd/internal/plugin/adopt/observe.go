@@ -44,6 +44,9 @@ var resources = map[string]schema.GroupVersionResource{
 	"ApplicationDefinition": {Group: "cozystack.io", Version: "v1alpha1", Resource: "applicationdefinitions"},
 }
 
+// clientKinds has each kind before its controllers, so that a list in this order misses none of them.
+var clientKinds = []string{"Pod", "Job", "ReplicaSet", "ReplicationController", "PodTemplate", "CronJob", "Deployment", "StatefulSet", "DaemonSet"}
+
 // An Adopter acts with the caller's identity.
 type Adopter struct {
 	Request
@@ -99,22 +102,20 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if err != nil {
 		return nil, err
 	}
-	secrets := a.typed.CoreV1().Secrets(a.Namespace)
-	if s.source, err = secrets.Get(ctx, c.ownerSecret, metav1.GetOptions{}); err != nil {
+	if s.owner, err = a.typed.CoreV1().Secrets(a.Namespace).Get(ctx, c.ownerSecret, metav1.GetOptions{}); err != nil {
 		return nil, fmt.Errorf("reading the owner's Secret: %w", err)
 	}
-	if s.target, err = secrets.Get(ctx, a.Secret, metav1.GetOptions{}); apierrors.IsNotFound(err) {
-		s.target = nil
-	} else if err != nil {
+	s.source = s.owner
+	if s.target, err = a.readClientSecret(ctx, a.Secret); err != nil {
+		return nil, err
+	}
+	if err := a.observeTargetNamespace(ctx, s, c); err != nil {
 		return nil, err
 	}
 	if s.installation, err = a.readInstallation(ctx); err != nil {
 		return nil, err
 	}
-	kinds := []string{ // each before its controllers, so that none of them is missed
-		"Pod", "Job", "ReplicaSet", "ReplicationController", "PodTemplate", "CronJob", "Deployment", "StatefulSet", "DaemonSet",
-		"AccountSet", "ServiceAccount", "Role", "RoleBinding",
-	}
+	kinds := slices.Concat(clientKinds, []string{"AccountSet", "ServiceAccount", "Role", "RoleBinding"})
 	if s.objects, err = a.list(ctx, a.Namespace, kinds...); err != nil {
 		return nil, err
 	}

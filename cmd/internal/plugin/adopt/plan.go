@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -70,10 +71,11 @@ type Plan struct {
 	Notes     []string
 	Warnings  []string // the consequences of omitted steps
 
-	state    *State
-	cluster  cluster
-	clients  []client
-	accounts []string // the namespace's new grant, or nil
+	state     *State
+	cluster   cluster
+	clients   []client // in the namespace of the target Secret
+	neighbors []client // in the namespace of the Cluster. Without a TargetNamespace, they are the clients
+	accounts  []string // the namespace's new grant, or nil
 }
 
 // NewPlan makes no requests.
@@ -82,27 +84,29 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 	if p.cluster, err = readCluster(s.cluster); err != nil {
 		return nil, err
 	}
-	if p.clients, err = findClients(s.objects, s.cluster.GetUID()); err != nil {
+	if err := p.findClients(); err != nil {
 		return nil, err
 	}
-	if r.Secret == p.cluster.ownerSecret || isForeign(s.target, s.source, r.credentials()) {
-		p.obstacle("secret/%s holds other data: choose a name with --to-secret", r.Secret)
+	if r.Secret == p.oldSecret() || p.isForeign() {
+		p.obstacle("%s holds other data: choose a name with --to-secret", r.Target().Describe())
 		return p, nil
 	}
 	if _, exists := s.roles[p.cluster.owner]; !exists {
 		p.obstacle("the owner %q is not a role in PostgreSQL", p.cluster.owner)
 		return p, nil
 	}
-	if secret := p.scheduled(targetFlag); secret != "" && secret != r.Secret { // two Secrets cannot share the logins
-		p.obstacle("cronjob/%s rotates another Secret: run again with %s", r.scheduleName(), targetFlag+secret)
+	if scheduled := p.scheduledTarget(); scheduled.Name != "" && scheduled != r.Target() { // two Secrets cannot share the logins
+		p.obstacle("cronjob/%s rotates another Secret: run again with %s", r.scheduleName(), strings.Join(targetArguments(scheduled), " "))
 		return p, nil
 	}
-	if rotations, i, _ := p.declared(); i >= 0 && rotations[i].Secret != r.Secret {
-		p.obstacle("the %s annotation of accountset/%s assigns the logins to secret/%s: name that with --to-secret, or remove the annotation", annotation.Rotations, r.Cluster, rotations[i].Secret)
+	if rotations, i, _ := p.declared(); i >= 0 && rotations[i].Target(r.Namespace) != r.Target() {
+		p.obstacle("the %s annotation of accountset/%s assigns the logins to %s: name that Secret, or remove the annotation", annotation.Rotations, r.Cluster, rotations[i].Target(r.Namespace).Describe())
 		return p, nil
 	}
-	if annotation.Copied(s.source.Annotations) {
-		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen or moved: mark secret/%s in the same way, run adopt --every again, and move them before you disable the old login", p.cluster.ownerSecret, r.Secret)
+	if r.TargetNamespace != "" {
+		p.checkTargetNamespace()
+	} else if annotation.Copied(s.source.Annotations) {
+		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen or moved: mark secret/%s in the same way, run adopt --every again, and move them before you disable the old login. If all clients are in one other namespace, use --target-namespace instead", p.cluster.ownerSecret, r.Secret)
 	}
 	if !r.Prepare {
 		p.checkManagedOwner()
@@ -135,7 +139,7 @@ func (p *Plan) checkManagedOwner() {
 	if secret == "" || secret == p.cluster.ownerSecret {
 		return
 	}
-	for _, c := range p.clients {
+	for _, c := range p.neighbors {
 		if c.reads(secret) {
 			p.obstacle("%s references secret/%s, which has the password of %s: run with --prepare, and move it yourself", describe(c.object), secret, p.cluster.owner)
 		}
@@ -248,9 +252,9 @@ func (p *Plan) planSecret() {
 		}
 	}
 	// Before a client moves, here or after --prepare, switch confirms that a password from an earlier run is still valid.
-	moves := slices.ContainsFunc(p.clients, func(c client) bool { return c.root == c.object && c.reads(p.cluster.ownerSecret) })
+	moves := slices.ContainsFunc(p.clients, func(c client) bool { return c.root == c.object && c.reads(p.oldSecret()) })
 	if !holdsLogin(target) {
-		p.add(Step{action: fillSecret}, "Mint a password and write it to secret/%s", p.Secret)
+		p.add(Step{action: fillSecret}, "Mint a password and write it to %s", p.Target().Describe())
 	} else if moves || p.Prepare {
 		p.add(Step{action: fillSecret, recurs: p.Prepare}, "Check the password in secret/%s, and replace it if it is not valid", p.Secret)
 	}
@@ -258,7 +262,7 @@ func (p *Plan) planSecret() {
 
 // checkClients returns the workloads and CronJobs that read either Secret, and names what cannot be moved or restarted.
 func (p *Plan) checkClients() (workloads []client) {
-	old := p.cluster.ownerSecret
+	old := p.oldSecret()
 	isWorkload := func(o *object) bool {
 		return slices.ContainsFunc(workloads, func(w client) bool { return w.object == o })
 	}
@@ -299,7 +303,7 @@ func (p *Plan) checkClients() (workloads []client) {
 
 // planRotation moves one workload at a time, so that a login that does not work stops at the first, and then schedules.
 func (p *Plan) planRotation(workloads []client) error {
-	old := p.cluster.ownerSecret
+	old := p.oldSecret()
 	cronJob := p.cronJob()
 	var restarted []*object
 	for _, w := range workloads {
@@ -328,22 +332,25 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 	if copied {
 		p.note("secret/%s is copied to other namespaces, where its clients cannot be seen: %s", p.Secret, kept)
 	} else if !hasClients {
-		p.note("no workload in %s reads secret/%s or secret/%s, so the clients cannot be seen, and you must move them yourself: %s", p.Namespace, p.cluster.ownerSecret, p.Secret, kept)
+		p.note("no workload in %s reads secret/%s or secret/%s, so the clients cannot be seen, and you must move them yourself: %s", p.clientNamespace(), p.oldSecret(), p.Secret, kept)
 	}
 	objects, err := p.scheduleObjects(restarted, hasClients)
 	if err != nil {
 		return err
 	}
 	for _, want := range objects {
-		purpose := ""
+		existing, purpose := p.state.objects, ""
+		if want.GetNamespace() != p.Namespace {
+			existing, purpose = p.state.targetObjects, p.inTargetNamespace()
+		}
 		if want.GetKind() == "CronJob" {
 			schedule, timeZone := p.timing()
 			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.installation.image())
 		}
-		switch have := p.state.find(want.GetKind(), want.GetName()); {
+		switch have := findIn(existing, want.GetKind(), want.GetName()); {
 		case have == nil:
 			p.add(Step{action: create, object: want}, "Create %s%s", describe(want), purpose)
-		case have.GetLabels()[annotation.RotatesLabel] != p.Cluster:
+		case have.GetLabels()[annotation.RotatesLabel] != want.GetLabels()[annotation.RotatesLabel]:
 			p.obstacle("%s exists, and was not created by this command: delete it first", describe(have))
 		case !includes(have.Object, want.Object):
 			p.willChange(have)

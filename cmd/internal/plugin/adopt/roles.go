@@ -99,7 +99,7 @@ func (p *Plan) noteDefaultDatabase() {
 	}
 	for _, c := range p.clients {
 		for _, container := range c.containers {
-			keys := c.containerKeys(container.Name, p.cluster.ownerSecret)
+			keys := c.containerKeys(container.Name, p.oldSecret())
 			if slices.Contains(keys, consumer.AllKeys) {
 				keys = slices.Collect(maps.Keys(source))
 			}

@@ -27,7 +27,7 @@ func (p *Plan) cronJob() *object { return p.state.find("CronJob", p.scheduleName
 // scheduled returns the value of a flag in the existing CronJob, or "".
 func (p *Plan) scheduled(flag string) string {
 	cronJob := p.cronJob()
-	for _, c := range p.clients {
+	for _, c := range p.neighbors {
 		if c.object != cronJob || len(c.containers) == 0 {
 			continue
 		}
@@ -76,7 +76,7 @@ func (p *Plan) planDeclaration(keepsPrevious bool) error {
 		return err
 	}
 	credentials := p.credentials()
-	want := annotation.Rotation{Credentials: credentials[:], Secret: p.Secret, Every: every, KeepsPrevious: keepsPrevious}
+	want := annotation.Rotation{Credentials: credentials[:], Secret: p.Target().String(), Every: every, KeepsPrevious: keepsPrevious}
 	schedule, _ := p.timing()
 	if pause := longestPause(schedule); pause > day {
 		want.LongestPause = model.Duration(pause)
@@ -114,10 +114,10 @@ func (p *Plan) noteUnseenSessions() {
 	}
 }
 
-// scheduleObjects returns the CronJob that restarts these workloads, preceded by its ServiceAccount, Role and RoleBinding.
+// scheduleObjects returns the CronJob that restarts these workloads, preceded by its ServiceAccount, Roles and RoleBindings.
 func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object, error) {
 	credentials := p.credentials()
-	arguments := []string{"switch", credentials[0], credentials[1], targetFlag + p.Secret}
+	arguments := append([]string{"switch", credentials[0], credentials[1]}, targetArguments(p.Target())...)
 	byResource := map[string][]string{}
 	for _, w := range workloads {
 		arguments = append(arguments, "--restart="+describe(w))
@@ -150,7 +150,8 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	var rendered strings.Builder
 	pod := p.state.installation.pod
 	err = parsed.Execute(&rendered, map[string]any{
-		"Name": p.scheduleName(), "Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,
+		"Name": p.scheduleName(), "Namespace": p.Namespace, "Cluster": p.Cluster, "TargetNamespace": p.TargetNamespace,
+		"Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,
 		"Image": pod.Containers[0].Image, "PullSecrets": pod.ImagePullSecrets, "Arguments": arguments, "CASecret": caSecret,
 	})
 	if err != nil {
@@ -162,9 +163,14 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 		if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
 			return nil, err
 		}
-		o.SetNamespace(p.Namespace)
-		o.SetName(p.scheduleName())
-		o.SetLabels(map[string]string{annotation.RotatesLabel: p.Cluster})
+		name, rotated := p.scheduleName(), p.Cluster
+		if o.GetNamespace() == "" {
+			o.SetNamespace(p.Namespace)
+		} else { // the clients' namespace may have a Cluster of the same name
+			name, rotated = p.Namespace+"."+name, p.Namespace+"."+rotated
+		}
+		o.SetName(name)
+		o.SetLabels(map[string]string{annotation.RotatesLabel: rotated})
 		objects = append(objects, o)
 	}
 	return objects, nil

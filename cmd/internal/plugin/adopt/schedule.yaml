@@ -6,16 +6,26 @@ kind: Role
 rules:
   - {apiGroups: [credentials.cozystack.io], resources: [credentials], resourceNames: {{json .Credentials}}, verbs: [get]}
   - {apiGroups: [credentials.cozystack.io], resources: [credentials/mint, credentials/revoke], resourceNames: {{json .Credentials}}, verbs: [create]}
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{json .Secret}}], verbs: [get, update]}
-{{- range $resource, $names := .Workloads}}
-  - {apiGroups: [apps], resources: [{{$resource}}], resourceNames: {{json $names}}, verbs: [get, patch]}
-{{- end}}
-  - {apiGroups: [""], resources: [pods], verbs: [list]}
+{{- if not .TargetNamespace}}{{template "target rules" .}}{{end}}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{json .Name}}}
 subjects: [{kind: ServiceAccount, name: {{json .Name}}}]
+{{- if .TargetNamespace}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {namespace: {{json .TargetNamespace}}}
+rules:
+{{- template "target rules" .}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {namespace: {{json .TargetNamespace}}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{json (print .Namespace "." .Name)}}}
+subjects: [{kind: ServiceAccount, namespace: {{json .Namespace}}, name: {{json .Name}}}]
+{{- end}}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -34,7 +44,7 @@ spec:
           - {action: FailJob, onExitCodes: {containerName: switch, operator: In, values: [2, 3, 4]}}
       template:
         metadata:
-          labels: {policy.cozystack.io/allow-to-apiserver: "true"}
+          labels: {mintlog.github.io/rotates: {{json .Cluster}}, policy.cozystack.io/allow-to-apiserver: "true"}
         spec:
           serviceAccountName: {{json .Name}}
           restartPolicy: Never
@@ -55,4 +65,11 @@ spec:
               volumeMounts: [{name: ca, mountPath: /ca}]
           volumes:
             - {name: ca, secret: {secretName: {{json .}}, items: [{key: ca.crt, path: ca.crt}]}}
+{{- end}}
+{{- define "target rules"}}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{json .Secret}}], verbs: [get, update]}
+{{- range $resource, $names := .Workloads}}
+  - {apiGroups: [apps], resources: [{{$resource}}], resourceNames: {{json $names}}, verbs: [get, patch]}
+{{- end}}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
 {{- end}}

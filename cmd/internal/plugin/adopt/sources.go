@@ -23,14 +23,15 @@ func (p *Plan) SourceEdits() []string {
 	}
 	var readers []string
 	for _, c := range p.clients {
-		if c.root == c.object && (c.reads(p.cluster.ownerSecret) || c.reads(p.Secret)) {
+		readsLogin := c.reads(p.oldSecret()) || c.reads(p.Secret)
+		if c.root == c.object && readsLogin {
 			readers = append(readers, describe(c.object))
 		}
 	}
 	if len(readers) == 0 {
 		readers = []string{"each client"}
 	}
-	return append(lines, fmt.Sprintf("  In %s: replace %s with %s", strings.Join(readers, ", "), p.cluster.ownerSecret, p.Secret))
+	return append(lines, fmt.Sprintf("  In %s: replace %s with %s", strings.Join(readers, ", ")+p.inTargetNamespace(), p.oldSecret(), p.Secret))
 }
 
 // roleEntry returns a login's entry of spec.managed.roles, as YAML. It spells out the CRD's defaults, which Argo CD would

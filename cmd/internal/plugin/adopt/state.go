@@ -19,6 +19,8 @@ import (
 type Request struct {
 	Namespace, Cluster string
 	Secret             string    // the Secret that clients move to
+	TargetNamespace    string    // of Secret and the clients, if it is not Namespace
+	Copy               string    // the copy of the owner's Secret in TargetNamespace, if it has another name
 	Logins             [2]string // PostgreSQL roles
 	Every              string    // the value of switch --if-older
 	Schedule, TimeZone string    // of the CronJob; empty to keep or choose them
@@ -38,15 +40,17 @@ type object = unstructured.Unstructured
 
 // A State is everything that a plan depends on.
 type State struct {
-	cluster      *object
-	objects      []*object // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
-	source       *corev1.Secret
-	target       *corev1.Secret // nil if it does not exist
-	roles        map[string]databaseRole
-	installation installation
-	poolers      []*object
-	poolersError error
-	denied       denials
+	cluster       *object
+	objects       []*object      // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
+	targetObjects []*object      // everything with a pod spec and the RBAC objects of Request.TargetNamespace
+	owner         *corev1.Secret // the owner's Secret
+	source        *corev1.Secret // what the clients read: the owner's Secret, or its copy
+	target        *corev1.Secret // nil if it does not exist
+	roles         map[string]databaseRole
+	installation  installation
+	poolers       []*object
+	poolersError  error
+	denied        denials
 }
 
 // denials has the permission that the caller lacks for each of these steps, or nil.
@@ -59,8 +63,10 @@ type installation struct {
 	servesPostgres bool
 }
 
-func (s *State) find(kind, name string) *object {
-	for _, o := range s.objects {
+func (s *State) find(kind, name string) *object { return findIn(s.objects, kind, name) }
+
+func findIn(objects []*object, kind, name string) *object {
+	for _, o := range objects {
 		if o.GetKind() == kind && o.GetName() == name {
 			return o
 		}

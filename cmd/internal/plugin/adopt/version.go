@@ -10,8 +10,9 @@ const versionLabel = "app.kubernetes.io/version"
 
 // The first releases whose switch can do what a CronJob may need.
 var (
-	rewritesKeysSince     = version.MajorMinor(0, 6)
-	waitsForSessionsSince = version.MajorMinor(0, 7)
+	rewritesKeysSince      = version.MajorMinor(0, 6)
+	waitsForSessionsSince  = version.MajorMinor(0, 7)
+	crossesNamespacesSince = version.MajorMinor(0, 7)
 )
 
 func (i installation) image() string { return i.pod.Containers[0].Image }

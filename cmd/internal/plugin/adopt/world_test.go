@@ -51,6 +51,7 @@ func newWorld(t *testing.T) *world {
 	} {
 		w.source.Data[key] = []byte(value)
 	}
+	w.owner = w.source
 	w.cluster = w.parse(`{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: orders}, spec: {postgresql: {}, bootstrap: {initdb: {owner: app, database: app}}},
 		status: {writeService: orders-rw, certificates: {serverCASecret: orders-ca}}}`)
 	return w
@@ -108,7 +109,11 @@ func (w *world) plan() *Plan {
 
 func (w *world) put(value any) {
 	o := w.parse(string(w.json(value)))
-	w.objects = append(slices.DeleteFunc(w.objects, func(old *object) bool { return describe(old) == describe(o) }), o)
+	objects := &w.objects
+	if o.GetNamespace() == "apps" {
+		objects = &w.targetObjects
+	}
+	*objects = append(slices.DeleteFunc(*objects, func(old *object) bool { return describe(old) == describe(o) }), o)
 }
 
 var setRole = regexp.MustCompile(`ALTER ROLE "(\w+)" SET "role" = E'app';`)
@@ -122,7 +127,7 @@ func (w *world) take(p *Plan, step Step) {
 			w.put(o)
 		}
 	case create, merge:
-		require.Equal(w.t, step.action == create, w.find(step.object.GetKind(), step.object.GetName()) == nil)
+		require.Equal(w.t, step.action == create, findIn(slices.Concat(w.objects, w.targetObjects), step.object.GetKind(), step.object.GetName()) == nil)
 		w.put(step.object.Object)
 	case patch:
 		operations, err := jsonpatch.DecodePatch(w.json(step.operations))
@@ -146,9 +151,12 @@ func (w *world) take(p *Plan, step Step) {
 		}
 		w.target = &corev1.Secret{Data: map[string][]byte{}}
 		w.target.Annotations = map[string]string{"mintlog.github.io/switch": `{"active":{"credential":"orders.blue"}}`}
+		if w.request.TargetNamespace != "" {
+			w.target.Annotations["mintlog.github.io/switch"] = `{"loginNamespace":"shop","active":{"credential":"orders.blue"}}`
+		}
 		w.target.Data["username"], w.target.Data["password"] = []byte("blue"), []byte("minted")
 	case copyKeys:
-		missing, _ := missingKeys(w.source, w.target.Data)
+		missing, _ := p.missingKeys(w.target.Data)
 		maps.Copy(w.target.Data, missing)
 	case setAnnotation:
 		w.merge(w.find(step.object.GetKind(), step.object.GetName()), string(w.json(step.object.Object)))

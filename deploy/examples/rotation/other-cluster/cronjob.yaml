@@ -1,0 +1,75 @@
+# Apply this beside the database. It rotates the login in the orders-db Secret of the namespace "apps" in another cluster,
+# with the kubeconfig in the orders-target Secret.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: orders-rotation}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: orders-rotation}
+rules:
+  - apiGroups: [credentials.cozystack.io]
+    resources: [credentials]
+    resourceNames: [orders.blue, orders.green]
+    verbs: [get]
+  - apiGroups: [credentials.cozystack.io]
+    resources: [credentials/mint, credentials/revoke]
+    resourceNames: [orders.blue, orders.green]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: orders-rotation}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: orders-rotation}
+subjects: [{kind: ServiceAccount, name: orders-rotation}]
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: orders-rotation}
+spec:
+  schedule: "17 3 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      activeDeadlineSeconds: 7200 # otherwise a pod that never starts blocks all later runs
+      # Retrying does not fix invalid arguments (2), missing permissions (3) or missing objects (4).
+      podFailurePolicy:
+        rules:
+          - {action: FailJob, onExitCodes: {containerName: switch, operator: In, values: [2, 3, 4]}}
+      template:
+        metadata:
+          labels:
+            mintlog.github.io/rotates: orders # selected by ../networkpolicy.yaml
+            policy.cozystack.io/allow-to-apiserver: "true" # required by Cozystack's network policy
+        spec:
+          serviceAccountName: orders-rotation
+          restartPolicy: Never
+          securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+          containers:
+            - name: switch
+              image: ghcr.io/mintlog/mintlog:0.7.0 # the image that you installed mintlog from
+              command: [/kubectl-credentials]
+              args:
+                - switch
+                - orders.blue
+                - orders.green
+                - --to-secret=orders-db
+                - --target-kubeconfig=/target/kubeconfig
+                - --target-namespace=apps
+                - --restart=deploy/orders
+                - --strict-pods
+                - --if-older=30d
+                - --address=orders-rw
+                - --database=orders # the login must have CONNECT on it
+                - --tls-ca=/ca/ca.crt
+                - --wait-for-sessions # do not revoke a login that has a connection
+              volumeMounts: [{name: ca, mountPath: /ca}, {name: target, mountPath: /target}]
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumes:
+            - {name: ca, secret: {secretName: orders-ca, items: [{key: ca.crt, path: ca.crt}]}}
+            - {name: target, secret: {secretName: orders-target}}
