@@ -182,7 +182,14 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 		if s.isEngineSilent(r.target) {
 			r.addSwitchNeed("--address or --settle")
 		}
-		words = []string{"switch", slices.Min(r.target.logins), slices.Max(r.target.logins), "--to-secret", r.target.name, "-n", r.Namespace, "--leaked", r.Name}
+		if r.target.ref.NamespaceUID != "" {
+			r.addSwitchNeed("the context of the cluster whose namespace has the UID " + r.target.ref.NamespaceUID)
+		}
+		if r.target.ref.IsRemote() { // whoever minted has chosen that name, and the new password goes there
+			r.addSwitchNeed("your check that " + r.target.ref.Namespace + " is the clients' namespace")
+		}
+		logins := []string{"switch", slices.Min(r.target.logins), slices.Max(r.target.logins)}
+		words = slices.Concat(logins, r.target.ref.Flags(), []string{"-n", r.Namespace, "--leaked", r.Name})
 	case r.ID != "":
 		words = []string{"mint", r.Name, "-n", r.Namespace, "--if-id", r.ID}
 	default:
@@ -212,7 +219,9 @@ func (t *target) hasKnownPair() bool {
 // isEngineSilent reports whether the Credential view shows that the engine reports the state of neither login.
 func (s *Search) isEngineSilent(t *target) bool {
 	mayReport := func(login string) bool {
-		return !slices.ContainsFunc(s.Accounts, func(a *audit.Account) bool { return a.Namespace == t.namespace && a.Name == login && a.EngineSilent })
+		return !slices.ContainsFunc(s.Accounts, func(a *audit.Account) bool {
+			return a.Namespace == t.loginNamespace && a.Name == login && a.EngineSilent
+		})
 	}
 	return !slices.ContainsFunc(t.logins, mayReport)
 }

@@ -104,7 +104,7 @@ func (p *password) addTo(found result) (replaced int) {
 
 // addHeld lists a password from a target Secret until its login is minted or revoked.
 func (p *password) addHeld(found result, h heldLogin) {
-	row := Row{Action: h.action, Access: h.access, Time: h.at, State: NotReplaced, Reason: "was in secret/" + p.target.name}
+	row := Row{Action: h.action, Access: h.access, Time: h.at, State: NotReplaced, Reason: "was in " + p.target.ref.Describe()}
 	replaced := p.replacement != nil && p.replacement.Event.RequestReceivedTimestamp.After(h.valid)
 	if a := p.account; a != nil {
 		row.State, row.ID = Current, a.ID

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
-	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/internal/targetref"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -32,17 +32,18 @@ func isSwitchWrite(e *event.Event) bool {
 	return strings.HasPrefix(e.UserAgent, pluginAgent) || audit.Parameters(e).Get("fieldManager") == switchManager
 }
 
-// A client is one sender in one namespace.
+// A client is one sender in one namespace. For the requests of a switch, that is the namespace of its target.
 type client struct{ namespace, user, token, program string }
 
 // A call is a request that may belong to a switch.
 type call struct {
 	client
-	name       string
-	start, end time.Time
-	change     write
-	created    bool   // the Secret
-	target     string // of a mint, if it says
+	name           string
+	start, end     time.Time
+	change         write
+	created        bool          // the Secret
+	target         targetref.Ref // of a request for a credential, if it says
+	loginNamespace string        // of that credential
 }
 
 func byStart(a, b call) int { return cmp.Or(a.start.Compare(b.start), cmp.Compare(a.name, b.name)) }
@@ -59,10 +60,15 @@ func (s *switchCalls) add(e *event.Event) {
 	if !isWrite && !isCredential || o.Name == "" || e.Stage == event.RequestReceived {
 		return
 	}
-	program, target, _ := strings.Cut(strings.Clone(e.UserAgent), cli.SwitchTarget)
+	program, target, _ := strings.Cut(strings.Clone(e.UserAgent), targetref.UserAgentPrefix)
 	c := call{
 		client: client{strings.Clone(o.Namespace), strings.Clone(e.User.Username), strings.Clone(attribution.TokenID(e)), program},
-		name:   strings.Clone(o.Name), start: e.RequestReceivedTimestamp, end: e.StageTimestamp, created: e.Verb == "create", target: target, change: writeOf(e),
+		name:   strings.Clone(o.Name), start: e.RequestReceivedTimestamp, end: e.StageTimestamp, created: e.Verb == "create", change: writeOf(e),
+	}
+	if isCredential {
+		c.loginNamespace, c.target = c.namespace, targetref.Parse(target, c.namespace)
+		// With a UID, this is the name of no namespace in the log, so no write in this cluster is linked to the mint.
+		c.namespace = cmp.Or(c.target.Namespace+c.target.NamespaceUID, c.namespace)
 	}
 	switch key := (object{Secret, c.namespace, c.name}); {
 	case e.Verb == "get" && strings.HasPrefix(e.UserAgent, pluginAgent): // a login without an account Secret is not found
@@ -96,9 +102,11 @@ type publication struct {
 // A target is a Secret that switch writes. The methods take nil for any other Secret.
 type target struct {
 	object
-	logins       []string
-	publications []publication
-	firstWrite   call
+	ref            targetref.Ref // as the logins see it
+	loginNamespace string
+	logins         []string
+	publications   []publication
+	firstWrite     call
 }
 
 func (s *switchCalls) targets() map[object]*target {
@@ -114,20 +122,39 @@ func (s *switchCalls) targets() map[object]*target {
 	}
 	for _, mints := range s.mints { // mintlog's own archive has the mints, but not the writes
 		for _, mint := range mints {
-			key := object{Secret, mint.namespace, mint.target}
-			if mint.target != "" && targets[key] == nil {
+			if mint.target.Name == "" {
+				continue
+			}
+			key := object{Secret, mint.namespace, mint.target.Name}
+			if targets[key] == nil {
 				targets[key] = &target{object: key, firstWrite: call{start: stillOpen}}
 			}
-			if t := targets[key]; t != nil && !slices.Contains(t.logins, mint.name) {
-				t.logins = append(t.logins, mint.name)
-			}
+			targets[key].addMint(mint, between(s.gets[mint.client], mint.start.Add(-switchStep), mint.start))
 		}
 	}
 	return targets
 }
 
+// addMint notes a mint that names the target. The log may lack the writes of a remote Secret, which link the pair. The gets
+// that preceded the mint then show it.
+func (t *target) addMint(mint call, gets []call) {
+	t.ref, t.loginNamespace = mint.target, mint.loginNamespace
+	t.addLogin(mint.name)
+	for _, get := range gets {
+		if mint.target.IsRemote() && get.target == mint.target && get.loginNamespace == mint.loginNamespace {
+			t.addLogin(get.name)
+		}
+	}
+}
+
+func (t *target) addLogin(name string) {
+	if !slices.Contains(t.logins, name) {
+		t.logins = append(t.logins, name)
+	}
+}
+
 func (s *switchCalls) targetOf(key object, writes []call) *target {
-	t := &target{object: key, firstWrite: writes[0]}
+	t := &target{object: key, ref: targetref.Ref{Name: key.name}, loginNamespace: key.namespace, firstWrite: writes[0]}
 	var claimed []call // the mints of the previous write, if it was a claim
 	for i, w := range writes {
 		until := w.start.Add(switchStep)
@@ -170,8 +197,8 @@ func (s *switchCalls) mintsAfter(w call, until time.Time, isContinued bool) (min
 	}
 	for _, mint := range between(s.mints[w.client], w.start, until) {
 		isOfThisRun := hasName(pair, mint.name)
-		if mint.target != "" {
-			isOfThisRun = mint.target == w.name
+		if mint.target.Name != "" {
+			isOfThisRun = mint.target.Name == w.name
 		} else if isContinued {
 			isOfThisRun = len(gets) == 0 || hasName(gets, mint.name)
 		}
@@ -224,7 +251,7 @@ func (t *target) held(login string, s sight) (h heldLogin, ok bool) {
 func (c *Collector) addLogins(get func(object) *password) {
 	for _, t := range c.targets {
 		for _, login := range t.logins {
-			p := get(object{Password, t.namespace, login})
+			p := get(object{Password, t.loginNamespace, login})
 			if p.target == nil || t.lastPublished().At > p.target.lastPublished().At {
 				p.target = t
 			}
