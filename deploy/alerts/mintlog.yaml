@@ -40,12 +40,18 @@ groups:
           description: It was last changed {{ $value | humanizeDuration }} ago.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpasswordold
       - alert: MintlogRotationOverdue
-        expr: max by (cluster, namespace, credential) (mintlog_credential_rotation_overdue_seconds) > 0
+        # The second branch is for a mint server that does not report the target.
+        expr: >-
+          (max by (cluster, namespace, credential) (mintlog_credential_rotation_overdue_seconds) > 0)
+            * on (cluster, namespace, credential) group_right ()
+              group by (cluster, namespace, credential, target) (mintlog_credential_rotation_due_timestamp_seconds)
+          or on (cluster, namespace, credential)
+            max by (cluster, namespace, credential) (mintlog_credential_rotation_overdue_seconds) > 0
         for: 1h
         labels: {severity: warning, service: mintlog}
         annotations:
           summary: The rotation of {{ $labels.credential }} in {{ $labels.namespace }} is overdue
-          description: Its password was due {{ $value | humanizeDuration }} ago, and has not been replaced or revoked.
+          description: Its password was due {{ $value | humanizeDuration }} ago, and has not been replaced or revoked.{{ with $labels.target }} Its target Secret is {{ . }}.{{ end }}
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogrotationoverdue
       - alert: MintlogRevokedPasswordWorks
         expr: max by (cluster) (mintlog_accounts_open_problems{reason="RevokedPasswordWorks"}) > 0

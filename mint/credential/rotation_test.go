@@ -78,6 +78,8 @@ func TestDeclaredRotation(t *testing.T) {
 	view := storage.view(t.Context(), blue.live(t))
 	assert.Equal(t, "rotated-db", view.Spec.TargetSecret)
 	assert.NotContains(t, findingTypes(view), v1alpha1.FindingRotationOverdue)
+	due := float64(view.Status.Password.At.Add(30 * 24 * time.Hour).Unix())
+	assert.Equal(t, map[string]float64{labels + " rotated-db": due}, metrictest.Gauges(t, registry, "mintlog_credential_rotation_due_timestamp_seconds"))
 
 	now = view.Status.Password.At.Add(33 * 24 * time.Hour)
 	assert.Equal(t, map[string]float64{labels: 3 * 86400}, series())

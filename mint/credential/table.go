@@ -26,6 +26,11 @@ var columns = []metav1.TableColumnDefinition{
 	{Name: "Age", Type: "string", Description: "How long ago the account was created."},
 	{Name: "Revision", Type: "integer", Priority: 1, Description: "The revision of the latest operation."},
 	{Name: "Format", Type: "string", Priority: 1, Description: "How the password is stored."},
+	{Name: "Target", Type: "string", Priority: 1, Description: "The Secret of the login's declared rotation."},
+	{Name: "Newer", Type: "string", Priority: 1, Description: "Which login of that rotation has the newer minted password."},
+	{Name: "Rotated", Type: "string", Priority: 1, Description: "How long ago that password was minted."},
+	{Name: "Rotated By", Type: "string", Priority: 1, Description: "Who minted it, according to the audit log."},
+	{Name: "Due", Type: "string", Priority: 1, Description: "The day on which the next rotation is due, in UTC."},
 }
 
 // ConvertToTable prints what `kubectl get credentials` shows.
@@ -49,12 +54,28 @@ func (s *Storage) ConvertToTable(_ context.Context, object runtime.Object, optio
 
 func (s *Storage) row(c *v1alpha1.Credential) metav1.TableRow {
 	return metav1.TableRow{
-		Cells: []any{
+		Cells: append([]any{
 			c.Name, v1alpha1.Short(c.Spec.Username), c.Status.Password.Origin, engineState(c), s.lastChange(c), by(c), findingTypes(c),
 			s.age(c.CreationTimestamp.Time), c.Status.Password.Revision, c.Spec.Format,
-		},
+		}, s.rotationCells(c)...),
 		Object: runtime.RawExtension{Object: c},
 	}
+}
+
+func (s *Storage) rotationCells(c *v1alpha1.Credential) []any {
+	const none = "<none>"
+	r := c.Status.Rotation
+	switch {
+	case r == nil:
+		return []any{none, none, none, none, none}
+	case r.RotatedAt == nil:
+		return []any{c.Spec.TargetSecret, none, unknown, unknown, unknown}
+	}
+	rotatedBy := unknown
+	if r.RotatedBy != "" {
+		rotatedBy = actorName(r.RotatedBy, r.ImpersonatedBy)
+	}
+	return []any{c.Spec.TargetSecret, r.Newer, s.age(r.RotatedAt.Time), rotatedBy, r.DueAt.UTC().Format(time.DateOnly)}
 }
 
 func engineState(c *v1alpha1.Credential) string {

@@ -3,11 +3,13 @@ package doctor
 import (
 	"context"
 	"slices"
+	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -32,22 +34,39 @@ func (d *Doctor) checkRotations(ctx context.Context, _ *cluster) (findings []Fin
 			return []Finding{unseen(err, listReleases)}
 		}
 	}
-	var undeclared []string
-	err := d.each(ctx, batchv1.SchemeGroupVersion.WithResource("cronjobs"), metav1.ListOptions{LabelSelector: annotation.RotatesLabel}, func(m *metav1.PartialObjectMetadata) {
-		if !declared[m.Namespace+"/"+m.Labels[annotation.RotatesLabel]] {
-			undeclared = append(undeclared, m.Namespace+"/"+m.Name)
-		}
-	})
+	cronJobs, err := d.client.BatchV1().CronJobs(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
 	if err != nil {
-		findings = append(findings, skipped("cannot list CronJobs to find undeclared rotations: "+words(err)))
+		findings = append(findings, skipped("cannot list CronJobs to find undeclared or suspended rotations: "+words(err)))
+		return append(findings, d.checkRotatedLogins(ctx, logins, nil)...)
+	}
+	var undeclared []string
+	for _, c := range cronJobs.Items {
+		if rotated, byAdopt := c.Labels[annotation.RotatesLabel]; byAdopt && !declared[c.Namespace+"/"+rotated] {
+			undeclared = append(undeclared, c.Namespace+"/"+c.Name)
+		}
 	}
 	if len(undeclared) > 0 {
 		findings = append(findings, warn("run kubectl credentials adopt again for each", "rotation CronJobs whose failure would raise no alert: %s", some(undeclared)))
 	}
-	return append(findings, d.checkRotatedLogins(ctx, logins)...)
+	return append(findings, d.checkRotatedLogins(ctx, logins, suspendedRotations(cronJobs.Items, logins))...)
 }
 
-func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string][]string) (findings []Finding) {
+// suspendedRotations returns the suspended CronJobs that switch a declared login.
+func suspendedRotations(cronJobs []batchv1.CronJob, loginsByNamespace map[string][]string) (names []string) {
+	for _, c := range cronJobs {
+		var arguments []string
+		for _, container := range c.Spec.JobTemplate.Spec.Template.Spec.Containers {
+			arguments = append(arguments, strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " "))...)
+		}
+		namesLogin := slices.ContainsFunc(loginsByNamespace[c.Namespace], func(login string) bool { return slices.Contains(arguments, login) })
+		if ptr.Deref(c.Spec.Suspend, false) && namesLogin && slices.Contains(arguments, "switch") {
+			names = append(names, c.Namespace+"/"+c.Name)
+		}
+	}
+	return names
+}
+
+func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string][]string, suspended []string) (findings []Finding) {
 	if len(byNamespace) == 0 {
 		return []Finding{skipped("no rotation is declared")}
 	}
@@ -78,6 +97,9 @@ func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string]
 	}
 	if len(overdue) > 0 {
 		findings = append(findings, warn("read the log of the rotation's last Job (docs/guides/rotate-on-a-schedule.md#troubleshooting)", "rotation is more than two days late: %s", some(overdue)))
+	}
+	if len(suspended) > 0 {
+		findings = append(findings, warn("set spec.suspend to false, or remove the declaration", "nothing rotates while these CronJobs are suspended: %s", some(suspended)))
 	}
 	if len(unknown) > 0 {
 		findings = append(findings, warn("check that these credentials exist and are enrolled", "the mint server cannot tell whether these rotate: %s", some(unknown)))

@@ -26,6 +26,7 @@ func TestRotationsCheck(t *testing.T) {
 	}{
 		"on schedule":           {declared, blue + "," + credential("orders.green", "Gap"), OK, "2 logins are on schedule"},
 		"overdue":               {declared, blue + "," + credential("orders.green", "RotationOverdue"), Warn, "two days late: shop/orders.green |"},
+		"suspended":             {declared, blue + "," + credential("orders.green", "Gap"), Warn, "suspended: shop/orders-rotation"},
 		"a missing login":       {declared, blue, Warn, "whether these rotate: shop/orders.green |"},
 		"adopted by 0.5.0":      {"", blue, Warn, "no alert: shop/orders-rotation"},
 		"a huge annotation":     {declared + strings.Repeat(" ", 8192), blue, Warn, "at most 8192 bytes"},
@@ -39,7 +40,10 @@ func TestRotationsCheck(t *testing.T) {
 				case "accountsets":
 					fmt.Fprintf(w, list, "orders", "annotations", "mintlog.github.io/rotations", c.annotation)
 				case "cronjobs":
-					fmt.Fprintf(w, list, "orders-rotation", "labels", "mintlog.github.io/rotates", "orders")
+					fmt.Fprintf(w, `{"apiVersion": "batch/v1", "kind": "CronJobList", "items": [{
+						"metadata": {"namespace": "shop", "name": "orders-rotation", "labels": {"mintlog.github.io/rotates": "orders"}},
+						"spec": {"suspend": %t, "jobTemplate": {"spec": {"template": {"spec": {"containers": [{"args": ["switch", "orders.blue", "orders.green"]}]}}}}}}]}`,
+						name == "suspended")
 				case "credentials":
 					fmt.Fprintf(w, `{"kind": "CredentialList", "items": [%s]}`, c.credentials)
 				default:

@@ -94,7 +94,7 @@ or directly written password is revoked once that change is old enough.`,
 					return err
 				}
 			}
-			client.warnOfTargets(cmd.Context(), c.terminal, a)
+			client.warnOfClients(cmd.Context(), c.terminal, a, yes)
 			if !yes && !a.dryRun {
 				question := fmt.Sprintf("Revoke the password of %s in %s? Clients that use it will be locked out.", printable.Name(a.credential), printable.Name(a.namespace))
 				if err := confirm(cmd.Context(), c.terminal, question); err != nil {

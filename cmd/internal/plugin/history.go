@@ -79,13 +79,20 @@ func describe(c v1alpha1.Credential, now time.Time, width int) string {
 			earlier = append(earlier, f)
 		}
 	}
-	if !slices.ContainsFunc(present, func(f v1alpha1.Finding) bool { return f.Type == "OutOfBand" }) {
+	switch {
+	case slices.ContainsFunc(present, func(f v1alpha1.Finding) bool { return f.Type == "OutOfBand" }):
+	case hasRotation(&c): // the advice for a single login would lock clients out
+		say("", "Origin of the password: %s.", printable.Name(c.Status.Password.Origin))
+	default:
 		say("", "%s", origin(c.Status.Password.Origin))
 	}
 	if engine := c.Status.Engine; engine != nil && engine.State != v1alpha1.EngineUnknown && c.Status.Password.Origin != v1alpha1.OriginNotIssued {
 		say("", "%s", inEngine(*engine))
 	} else if waiting := c.Status.Password.Waiting; waiting != "" {
 		say("", "Waiting: %s.", printable.Escape(waiting))
+	}
+	for _, line := range describeRotation(&c, now) {
+		say("", "%s", line)
 	}
 	warn(say, present)
 	if names := writers(c.Status.Writers); len(names) > 0 {

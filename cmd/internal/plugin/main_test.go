@@ -16,6 +16,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -57,6 +58,11 @@ type asked struct {
 	query        url.Values
 	header       http.Header
 	body         string
+}
+
+// changes returns the requests that are not reads.
+func (s *server) changes() []asked {
+	return slices.DeleteFunc(slices.Clone(s.requests()), func(a asked) bool { return a.method == http.MethodGet })
 }
 
 func newServer(t *testing.T) *server {
@@ -241,8 +247,8 @@ func TestADryRunPrintsNothingOnStandardOutputAndSaysThatNothingWasChanged(t *tes
 		assert.Equal(t, exitOK, r.code)
 		assert.Empty(t, r.out)
 		assert.Equal(t, want, r.err)
-		require.Len(t, s.requests(), 1)
-		assert.Equal(t, "All", s.requests()[0].query.Get("dryRun"))
+		require.Len(t, s.changes(), 1)
+		assert.Equal(t, "All", s.changes()[0].query.Get("dryRun"))
 	}
 	f("mint", "Dry run: for user app of postgres-orders.app in tenant-acme, a new password would be generated. Nothing was changed.\n")
 	f("revoke", "Dry run: for user app of postgres-orders.app in tenant-acme, the password would be revoked. Nothing was changed.\n")
@@ -481,11 +487,11 @@ func TestARevokeAsksOnATerminalAndDoesNothingUnlessTheAnswerIsYes(t *testing.T) 
 		assert.Contains(t, r.err, "Revoke the password of postgres-orders.app in tenant-acme?")
 		if confirmed {
 			assert.Equal(t, exitOK, r.code)
-			assert.Len(t, s.requests(), 1)
+			assert.Len(t, s.changes(), 1)
 		} else {
 			assert.Equal(t, exitOther, r.code)
 			assert.Contains(t, r.err, "nothing was changed")
-			assert.Empty(t, s.requests())
+			assert.Empty(t, s.changes())
 		}
 	}
 	f("y\n", true)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -76,6 +77,9 @@ Only the password goes to standard output; messages go to standard error.`,
 		Args:              oneName,
 		ValidArgsFunction: c.complete,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.CalledAs() == "rotate" {
+				fmt.Fprintln(c.terminal.err, "Note: rotate is an alias of mint, which locks out clients of the old password. To rotate without an outage, use switch.")
+			}
 			if err := m.check(cmd, c.terminal); err != nil {
 				return err
 			}
@@ -224,8 +228,11 @@ func (m *minting) mint(ctx context.Context, c *client, t terminal, a call, given
 			return v1alpha1.MintStatus{}, r, err
 		}
 		a.conditional = a.conditional || r.preconditions != nil
-		if tries == 1 && !r.unused {
-			c.warnOfTargets(ctx, t, a)
+		if tries == 1 && hasRotation(&r.current) {
+			warnOfRotation(t, a, &r.current)
+		} else if tries == 1 && !r.unused {
+			wasRead := r.current.Name != ""
+			c.warnOfClients(ctx, t, a, m.yes || wasRead)
 		}
 		if err := m.ask(ctx, c, t, a, r); err != nil {
 			return v1alpha1.MintStatus{}, r, err

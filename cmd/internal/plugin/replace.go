@@ -22,6 +22,7 @@ type replacement struct {
 	inUse         string                  // why somebody has to be asked before
 	unused        bool                    // nobody can be using the password
 	first         bool                    // no password was issued before
+	current       v1alpha1.Credential     // empty unless it was read
 }
 
 // replace finds out what the mint replaces, unless the flags leave it open.
@@ -40,7 +41,7 @@ func (m *minting) replace(ctx context.Context, c *client, t terminal, a call, gi
 		return replacement{}, err
 	}
 	password := current.Status.Password
-	r := replacement{preconditions: api.Unchanged(&current), unused: given == nil && !api.MayBeInUse(&current)}
+	r := replacement{preconditions: api.Unchanged(&current), unused: given == nil && !api.MayBeInUse(&current), current: current}
 	r.first = password.Origin == v1alpha1.OriginNotIssued && !api.MayBeInUse(&current)
 	switch {
 	case m.origin != "":

@@ -15,18 +15,31 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/targetref"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 )
 
 // targetLookupTimeout keeps a warning from delaying an urgent revoke.
 const targetLookupTimeout = 3 * time.Second
 
+// warnOfClients warns of a declared rotation, or else of pods that have the password. podsOnly saves the read of the
+// credential, for a caller who has read it or cannot stop any more.
+func (c *client) warnOfClients(ctx context.Context, t terminal, a call, podsOnly bool) {
+	ctx, cancel := context.WithTimeout(ctx, targetLookupTimeout)
+	defer cancel()
+	if !podsOnly {
+		if current, err := c.typed.Get(ctx, a.credential); err == nil && hasRotation(current) {
+			warnOfRotation(t, a, current)
+			return
+		}
+	}
+	c.warnOfTargets(ctx, t, a)
+}
+
 // warnOfTargets warns if a switch has given the current password to pods. It is silent if the caller may not find out.
 //
 // It asks the pods and not the Secrets, because the audit log would record a list of Secrets as a read of all their values.
 func (c *client) warnOfTargets(ctx context.Context, t terminal, a call) {
-	ctx, cancel := context.WithTimeout(ctx, targetLookupTimeout)
-	defer cancel()
 	objects, err := metadata.NewForConfig(c.config)
 	if err != nil {
 		return
@@ -62,6 +75,9 @@ func (c *client) warnOfTargets(ctx context.Context, t terminal, a call) {
 
 // refuseSwitched fails if a target Secret names the credential, or if that cannot be ruled out.
 func (c *client) refuseSwitched(ctx context.Context, a call) error {
+	if current, err := c.typed.Get(ctx, a.credential); err == nil && hasRotation(current) && targetOf(current).IsRemote() {
+		return c.switchedFailure(a, current.Status.Rotation.Credentials, targetOf(current))
+	}
 	objects, err := metadata.NewForConfig(c.config)
 	if err != nil {
 		return err
@@ -74,21 +90,25 @@ func (c *client) refuseSwitched(ctx context.Context, a call) error {
 		}
 	}
 	for _, secret := range secrets.Items {
-		logins := annotation.SwitchedCredentials(secret.Annotations[annotation.Switch])
-		if !slices.Contains(logins, a.credential) {
-			continue
-		}
-		other := "OTHER_LOGIN"
-		if i := slices.IndexFunc(logins, func(name string) bool { return name != a.credential && isCredentialName(name) }); i >= 0 {
-			other = logins[i]
-		}
-		command := cli.Suggest(nil, "kubectl", "credentials", "switch", a.credential, other, "--to-secret", secret.Name, "-n", c.namespace, "--leaked", a.credential)
-		return &failure{
-			err: fmt.Errorf("a switch rotates %s in secret/%s", printable.Name(a.credential), printable.Name(secret.Name)), code: exitConflict,
-			hint: "Nothing was changed. To replace the password without an outage, run: " + command + c.clusterFlags,
+		record := secret.Annotations[annotation.Switch]
+		logins := annotation.SwitchedCredentials(record)
+		if annotation.SwitchedNamespace(record) == "" && slices.Contains(logins, a.credential) {
+			return c.switchedFailure(a, logins, targetref.Ref{Name: secret.Name})
 		}
 	}
 	return nil
+}
+
+func (c *client) switchedFailure(a call, logins []string, target targetref.Ref) error {
+	other := "OTHER_LOGIN"
+	if i := slices.IndexFunc(logins, func(name string) bool { return name != a.credential && isCredentialName(name) }); i >= 0 {
+		other = logins[i]
+	}
+	words := slices.Concat([]string{"kubectl", "credentials", "switch", a.credential, other}, target.Flags(), []string{"-n", c.namespace, "--leaked", a.credential})
+	return &failure{
+		err: fmt.Errorf("a switch rotates %s in %s", printable.Name(a.credential), target.Describe()), code: exitConflict,
+		hint: "Nothing was changed. To replace the password without an outage, run: " + cli.Suggest(nil, words...) + c.clusterFlags,
+	}
 }
 
 // isCredentialName guards a suggested command. Anyone who can write a Secret chooses the names in its annotation, and could

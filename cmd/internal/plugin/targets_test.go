@@ -16,7 +16,7 @@ func TestUnlessSwitchedNeedsEvidence(t *testing.T) {
 	s.answers["GET /api/v1/namespaces/tenant-acme/secrets"] = refuses(apierrors.NewForbidden(v1alpha1.Resource("secrets"), "", errors.New("no rule")))
 	r := s.command(t, "mint", "postgres-orders.app", "--yes", "--unless-switched")
 	assert.Equal(t, exitRefused, r.code, r.err)
-	assert.Len(t, s.requests(), 1, "nothing is minted")
+	assert.Empty(t, s.changes())
 }
 
 func TestUnlessSwitchedRefusesBothLogins(t *testing.T) {
@@ -29,7 +29,7 @@ func TestUnlessSwitchedRefusesBothLogins(t *testing.T) {
 			r := s.command(t, "mint", login, "--yes", "--unless-switched")
 			assert.Equal(t, exitConflict, r.code, r.err)
 			assert.Contains(t, r.err, "switch "+login+" "+other+" --to-secret orders-db")
-			assert.Len(t, s.requests(), 1, "nothing is minted")
+			assert.Empty(t, s.changes())
 		})
 	}
 }

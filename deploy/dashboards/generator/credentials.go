@@ -61,7 +61,8 @@ func credentials() *dashboard.DashboardBuilder {
 		WithPanel(number("Pending attribution", "Operations in all namespaces whose audit event has not arrived yet.", "short", 4,
 			limits(base("text"), from(10, "orange")), now(`max(mintlog_attributions{attribution="Pending"})`, "Pending"))).
 		WithPanel(lastChanges()).
-		WithPanel(curve("Overdue rotations", "Logins whose declared rotation is more than two days late, and by how much.", "s", 24,
+		WithPanel(nextRotations()).
+		WithPanel(curve("Overdue rotations", "Logins whose declared rotation is later than its schedule explains, and by how much.", "s", 24,
 			query(`max by (namespace, credential) (mintlog_credential_rotation_overdue_seconds{namespace=~"$namespace",credential=~"$credential"}) > 0`, "{{namespace}}/{{credential}}")).
 			NoValue("None reported")).
 		WithRow(row("Who changed which password")).
@@ -76,6 +77,22 @@ func credentials() *dashboard.DashboardBuilder {
 			query(`max by (type) (mintlog_findings) > 0`, "{{type}}"))).
 		WithPanel(curve("Operations in the histories by attribution", "AuditLog: attributed to a user. Platform: there was no request. Expired: older than the log's retention period.", "short", 12,
 			query(`max by (attribution) (mintlog_attributions)`, "{{attribution}}")))
+}
+
+// nextRotations is a table with one row for each declared pair, the soonest first.
+func nextRotations() *table.PanelBuilder {
+	const due = `max by (namespace, target) (mintlog_credential_rotation_due_timestamp_seconds{namespace=~"$namespace",credential=~"$credential"} > 0) * 1000`
+	return table.NewPanelBuilder().Title("Next rotations").
+		Description("When the newer password of each declared rotation becomes older than its period.").
+		Datasource(metrics()).Span(24).Height(6).NoValue("None declared").
+		WithTarget(now(due, "").Format(prometheusTable).RefId("A")).
+		WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: map[string]any{
+			"excludeByName": map[string]bool{"Time": true},
+			"renameByName":  map[string]string{"namespace": "Namespace", "target": "Target Secret", "Value": "Next due"},
+		}}).
+		Thresholds(limits(base("text"))).
+		OverrideByName("Next due", []dashboard.DynamicConfigValue{{Id: "unit", Value: "dateTimeAsIso"}}).
+		SortBy([]cog.Builder[common.TableSortByFieldState]{common.NewTableSortByFieldStateBuilder().DisplayName("Next due")})
 }
 
 // lastChanges is a table of the current passwords, the overdue ones first. In Age and Overdue, -1 means unknown.

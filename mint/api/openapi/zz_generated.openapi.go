@@ -33,6 +33,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.Preconditions{}.OpenAPIModelName():        schema_mintlog_mint_api_v1alpha1_Preconditions(ref),
 		v1alpha1.RevokeSpec{}.OpenAPIModelName():           schema_mintlog_mint_api_v1alpha1_RevokeSpec(ref),
 		v1alpha1.RevokeStatus{}.OpenAPIModelName():         schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref),
+		v1alpha1.Rotation{}.OpenAPIModelName():             schema_mintlog_mint_api_v1alpha1_Rotation(ref),
 		v1alpha1.Writer{}.OpenAPIModelName():               schema_mintlog_mint_api_v1alpha1_Writer(ref),
 		v1.APIGroup{}.OpenAPIModelName():                   schema_pkg_apis_meta_v1_APIGroup(ref),
 		v1.APIGroupList{}.OpenAPIModelName():               schema_pkg_apis_meta_v1_APIGroupList(ref),
@@ -355,7 +356,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialSpec(ref common.ReferenceCallbac
 					},
 					"targetSecret": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The Secret to which a scheduled rotation writes this login, according to the application's mintlog.github.io/rotations annotation.",
+							Description: "The Secret to which a scheduled rotation writes this login, according to the application's mintlog.github.io/rotations annotation. A Secret in another namespace is NAMESPACE/NAME, and one in another cluster is NAMESPACE/NAME@UID, with the UID of its namespace.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -460,11 +461,17 @@ func schema_mintlog_mint_api_v1alpha1_CredentialStatus(ref common.ReferenceCallb
 							},
 						},
 					},
+					"rotation": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The declared rotation of this login, which is the same for both of its logins. Its Secret is spec.targetSecret.",
+							Ref:         ref(v1alpha1.Rotation{}.OpenAPIModelName()),
+						},
+					},
 				},
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.DirectWrite{}.OpenAPIModelName(), v1alpha1.EngineStatus{}.OpenAPIModelName(), v1alpha1.Finding{}.OpenAPIModelName(), v1alpha1.Operation{}.OpenAPIModelName(), v1alpha1.PasswordStatus{}.OpenAPIModelName(), v1alpha1.Writer{}.OpenAPIModelName()},
+			v1alpha1.DirectWrite{}.OpenAPIModelName(), v1alpha1.EngineStatus{}.OpenAPIModelName(), v1alpha1.Finding{}.OpenAPIModelName(), v1alpha1.Operation{}.OpenAPIModelName(), v1alpha1.PasswordStatus{}.OpenAPIModelName(), v1alpha1.Rotation{}.OpenAPIModelName(), v1alpha1.Writer{}.OpenAPIModelName()},
 	}
 }
 
@@ -917,6 +924,82 @@ func schema_mintlog_mint_api_v1alpha1_RevokeStatus(ref common.ReferenceCallback)
 						},
 					},
 				},
+			},
+		},
+		Dependencies: []string{
+			v1.MicroTime{}.OpenAPIModelName()},
+	}
+}
+
+func schema_mintlog_mint_api_v1alpha1_Rotation(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "Rotation is what the ledgers of two logins show of their rotation. The mint server reads neither the target Secret nor the CronJob.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"credentials": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "The two credentials that take turns.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Type:   []string{"string"},
+										Format: "",
+									},
+								},
+							},
+						},
+					},
+					"every": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The declared period, such as 30d.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"newer": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The credential with the newer minted password. Absent if neither has a minted password.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"rotatedAt": {
+						SchemaProps: spec.SchemaProps{
+							Description: "When that password was minted.",
+							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
+						},
+					},
+					"rotatedBy": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The user who minted it, according to the audit log. Absent while that is not known.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"impersonatedBy": {
+						SchemaProps: spec.SchemaProps{
+							Description: "The authenticated user, if that request used impersonation.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"dueAt": {
+						SchemaProps: spec.SchemaProps{
+							Description: "When that password becomes older than the period.",
+							Ref:         ref(v1.MicroTime{}.OpenAPIModelName()),
+						},
+					},
+				},
+				Required: []string{"credentials", "every"},
 			},
 		},
 		Dependencies: []string{

@@ -46,7 +46,8 @@ type CredentialSpec struct {
 	// +optional
 	NextFormat string `json:"nextFormat,omitempty"`
 	// The Secret to which a scheduled rotation writes this login, according to the application's
-	// mintlog.github.io/rotations annotation.
+	// mintlog.github.io/rotations annotation. A Secret in another namespace is NAMESPACE/NAME, and one in another cluster
+	// is NAMESPACE/NAME@UID, with the UID of its namespace.
 	// +optional
 	TargetSecret string `json:"targetSecret,omitempty"`
 }
@@ -89,6 +90,34 @@ type CredentialStatus struct {
 	// +optional
 	// +listType=atomic
 	DirectWrites []DirectWrite `json:"directWrites,omitempty"`
+	// The declared rotation of this login, which is the same for both of its logins. Its Secret is spec.targetSecret.
+	// +optional
+	Rotation *Rotation `json:"rotation,omitempty"`
+}
+
+// Rotation is what the ledgers of two logins show of their rotation. The mint server reads neither the target Secret nor
+// the CronJob.
+type Rotation struct {
+	// The two credentials that take turns.
+	// +listType=atomic
+	Credentials []string `json:"credentials"`
+	// The declared period, such as 30d.
+	Every string `json:"every"`
+	// The credential with the newer minted password. Absent if neither has a minted password.
+	// +optional
+	Newer string `json:"newer,omitempty"`
+	// When that password was minted.
+	// +optional
+	RotatedAt *metav1.MicroTime `json:"rotatedAt,omitempty"`
+	// The user who minted it, according to the audit log. Absent while that is not known.
+	// +optional
+	RotatedBy string `json:"rotatedBy,omitempty"`
+	// The authenticated user, if that request used impersonation.
+	// +optional
+	ImpersonatedBy string `json:"impersonatedBy,omitempty"`
+	// When that password becomes older than the period.
+	// +optional
+	DueAt *metav1.MicroTime `json:"dueAt,omitempty"`
 }
 
 // DirectWrite is a write of the account Secret that bypassed mintlog.

@@ -91,6 +91,11 @@ func (in RevokeStatus) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in Rotation) OpenAPIModelName() string {
+	return "io.cozystack.credentials.v1alpha1.Rotation"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in Writer) OpenAPIModelName() string {
 	return "io.cozystack.credentials.v1alpha1.Writer"
 }

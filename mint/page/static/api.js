@@ -6,11 +6,13 @@
  * @typedef {{ type: string, revision?: number, message: string, by?: string, impersonatedBy?: string }} Finding
  * @typedef {{ by: string, impersonatedBy?: string }} Writer
  * @typedef {Writer & { at: string }} DirectWrite
+ * @typedef {{ credentials: string[], every: string, newer?: string, rotatedAt?: string, rotatedBy?: string, impersonatedBy?: string,
+ *   dueAt?: string }} Rotation
  * @typedef {{ metadata: { name: string, namespace: string, uid: string, resourceVersion: string },
- *   spec: { application: { kind: string, name: string }, username: string, format: string },
+ *   spec: { application: { kind: string, name: string }, username: string, format: string, targetSecret?: string },
  *   status: { password: { origin: string, at?: string, changedAt?: string, age?: 'Known' | 'Unknown' | 'None', revision?: number, waiting?: string },
  *     engine?: { state: string, message?: string }, history?: Operation[], findings?: Finding[], writers?: Writer[],
- *     directWrites?: DirectWrite[] } }} Credential
+ *     directWrites?: DirectWrite[], rotation?: Rotation } }} Credential
  * @typedef {{ namespace: string, name: string, message: string }} UnreadySet  an AccountSet whose accounts may not all be credentials
  * @typedef {{ username: string, password: string, id: string }} Answer
  */

@@ -4,6 +4,7 @@ import { h, render } from './dom.js';
 import { change, Refusal } from './api.js';
 import { forms, formsOf, splitAddress } from './forms.js';
 import { isolated } from './parts.js';
+import { rotationWarning } from './rotation.js';
 import { name, visible } from './words.js';
 
 /** @typedef {import('./api.js').Credential} Credential @typedef {import('./api.js').Answer} Answer @typedef {import('./dom.js').Content} Content */
@@ -77,7 +78,8 @@ function askMint(c, send, cancel) {
     h('p', {}, unused && !status.findings?.length
       ? 'It works as soon as the database has applied it.'
       : 'The old password stops working as soon as the database has applied the new one, usually within seconds. Clients that use it are locked out.'),
-    buttons(h('button', { autofocus: true, onclick: cancel }, 'Cancel'), h('button', { class: 'main', onclick: send }, 'Generate password')),
+    rotationWarning(c, 'mint'),
+    buttons(h('button', { autofocus: true, onclick: cancel }, 'Cancel'), h('button', { class: status.rotation ? 'danger' : 'main', onclick: send }, 'Generate password')),
   ];
 }
 
@@ -96,6 +98,7 @@ const askRevoke = (c, send, cancel) => [
   heading('Revoke the password of ', isolated(name(c.spec.username))),
   place(c),
   h('p', {}, 'Clients that use it are locked out as soon as the database has applied the change. Existing connections may stay open.'),
+  rotationWarning(c, 'revoke'),
   buttons(h('button', { autofocus: true, onclick: cancel }, 'Cancel'), h('button', { class: 'danger', onclick: send }, 'Revoke')),
 ];
 

@@ -2,6 +2,7 @@
 
 import { h } from './dom.js';
 import { actor, address, isolated, isOverdue, notice, overdueAfter, search, statusLine, time, warned, writer } from './parts.js';
+import { rotationState, rotationSummary } from './rotation.js';
 import { name, origins, visible } from './words.js';
 
 /** @typedef {import('./api.js').Credential} Credential @typedef {import('./main.js').State} State @typedef {import('./main.js').Actions} Actions */
@@ -48,12 +49,13 @@ function unlisted(unready) {
 }
 
 /** @param {Credential} c @param {boolean} overdue */
-function row({ metadata, spec, status }, overdue) {
+function row(c, overdue) {
+  const { metadata, spec, status } = c;
   const { origin, age = 'Unknown', changedAt = status.password.age ? undefined : status.password.at } = status.password; // servers before 0.4.0 send neither
   const newest = status.history?.[0];
   return h('li', {}, h('a', { href: address(metadata.namespace, metadata.name) },
-    h('span', { class: 'what' }, h('b', {}, metadata.name), h('small', {}, 'user ', isolated(name(spec.username)))),
-    h('span', { class: 'state' }, h('span', { class: origin }, origins[origin]?.[0] ?? visible(origin)), warned(status.findings ?? [])),
+    h('span', { class: 'what' }, h('b', {}, metadata.name), h('small', {}, 'user ', isolated(name(spec.username))), rotationSummary(c)),
+    h('span', { class: 'state' }, h('span', { class: origin }, rotationState(c) ?? origins[origin]?.[0] ?? visible(origin)), warned(status.findings ?? [])),
     h('span', { class: 'last' }, writer(status.findings ?? [], status.writers) ?? (newest && actor(newest))),
     h('span', { class: 'state age' }, changedAt && time(changedAt),
       overdue ? h('span', { class: 'badge warn' }, 'Overdue') : age === 'Unknown' ? h('small', {}, 'age unknown') : null)));
