@@ -45,6 +45,7 @@ func TestThePage(t *testing.T) {
 	t.Run("OverviewOrder", func(t *testing.T) { overviewOrdersByState(t, b) })
 	t.Run("OverviewPermissions", func(t *testing.T) { overviewFollowsPermissions(t, b) })
 	t.Run("OverviewUnreadableNamespace", func(t *testing.T) { overviewShowsUnreadableNamespace(t, b) })
+	t.Run("Rotation", func(t *testing.T) { pageShowsARotation(t, b) })
 	t.Run("RevokeColor", func(t *testing.T) { revokeIsNotAnAlarm(t, b) })
 
 	assert.NoError(t, chromedp.Cancel(b), "the browser ends in peace, and writes what it keeps")
