@@ -26,7 +26,7 @@ func (m *MySQL) Start(ctx context.Context) error {
 	err := m.start(ctx, process.Options{
 		Name: "MySQL", Path: m.installed("mysqld"),
 		Arguments: append(common, "--bind-address="+host, "--port="+m.port, "--socket="+m.path("s"), "--skip-name-resolve", "--mysqlx=OFF",
-			"--performance-schema=OFF", "--ssl-cert="+m.path("server.pem"), "--ssl-key="+m.path("server.pem")),
+			"--ssl-cert="+m.path("server.pem"), "--ssl-key="+m.path("server.pem")),
 		Ready: func(ctx context.Context) error { return m.Execute(ctx, "DO 1") },
 	})
 	if err != nil {
