@@ -284,7 +284,7 @@ ingest:
   source: files
   # Settings for the source `files`.
   files:
-    # kube-apiserver's `--audit-log-path`. The pod mounts its directory read-only.
+    # kube-apiserver's `--audit-log-path`, or a pattern. The pod mounts the directory above the first wildcard read-only.
     auditLog: /var/log/audit/kube/audit.log
     # Envelope around each event in the file.
     format: plain
@@ -293,8 +293,10 @@ ingest:
     # In mode `parts`, a directory on the node for the checkpoint, owned by `runAsUser`. If empty, each new pod rereads the
     # node's log files; duplicates are ignored.
     stateDirectory: /var/lib/mintlog
-    # Node selector of the pods that read the log.
+    # Node selector of the pods that read the log. Helm adds your labels to the default, which matches any value.
     nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+    # Set to false if your control-plane nodes lack that default label. Only your own `nodeSelector` then applies.
+    requireControlPlaneLabel: true
     # Tolerations of the pods that read the log.
     tolerations: [{operator: Exists}]
   # Settings for the source `webhook`.
@@ -416,6 +418,9 @@ nodeSelector: {}
 tolerations: []
 # Affinity of all pods except the ingest DaemonSet, which must run on every control-plane node.
 affinity: {}
+# Run pods as user and group 65532. Set to false where the platform assigns IDs, as OpenShift does. Pods that read audit
+# log files keep `ingest.files.runAsUser`.
+fixedUserIDs: true
 # Priority class of all pods.
 priorityClassName: ""
 # Additional labels of all pods. The chart's own labels take precedence.

@@ -243,7 +243,7 @@ func TestTheSchemaRefusesWrongValues(t *testing.T) {
 		f("large", "/policies/breakGlassGroup", "policies.breakGlassGroup="+group)
 	}
 	f("large", "/ingest/files/auditLog", "ingest.files.auditLog=/audit.log") // its folder is the node's whole disk
-	f("large", "/ingest/files/auditLog", "ingest.files.auditLog=/var/log/audit/*/audit.log")
+	f("large", "/ingest/files/auditLog", "ingest.files.auditLog=/*/audit/audit.log")
 	f("large", "/ingest/files/stateDirectory", "ingest.files.stateDirectory=/")
 	f("large", "/page/host", "page.host=")
 	f("large", "/page/path", "page.path=/credentials/")

@@ -27,9 +27,11 @@ capabilities: {drop: [ALL]}
 {{/* (dict "root" $ "user" 65532) */}}
 {{- define "mintlog.podSecurity" -}}
 runAsNonRoot: {{ ne (int .user) 0 }}
+{{- if or (ne (int .user) 65532) (dig "fixedUserIDs" true .root.Values.AsMap) }}
 runAsUser: {{ .user }}
 runAsGroup: {{ .user }}
 fsGroup: {{ .user }}
+{{- end }}
 seccompProfile: {type: RuntimeDefault}
 {{- end -}}
 
@@ -66,8 +68,11 @@ affinity: {{ toJson . }}
 
 {{/* In mode "all" the pod runs where the audit log's files are. */}}
 {{- define "mintlog.placeAll" -}}
-{{- $from := eq .Values.ingest.source "files" | ternary .Values.ingest.files .Values }}
-{{- include "mintlog.place" (dict "Values" (dict "nodeSelector" $from.nodeSelector "tolerations" $from.tolerations "affinity" .Values.affinity)) }}
+{{- if eq .Values.ingest.source "files" }}
+{{- include "mintlog.placeAtAuditLog" (dict "files" .Values.ingest.files "affinity" .Values.affinity) }}
+{{- else }}
+{{- include "mintlog.place" . }}
+{{- end }}
 {{- end -}}
 
 {{/* Labels and annotations of a part's pods. (dict "root" $ "part" "mint") */}}

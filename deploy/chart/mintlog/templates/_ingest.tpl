@@ -1,10 +1,35 @@
+{{/* Places a pod that reads the audit log. The control-plane label is empty with kubeadm and "true" with k3s, so an affinity
+     replaces that part of the selector. (dict "files" .Values.ingest.files "affinity" .Values.affinity) */}}
+{{- define "mintlog.placeAtAuditLog" -}}
+{{- $label := "node-role.kubernetes.io/control-plane" }}
+{{- $selector := .files.nodeSelector | default dict }}
+{{- $affinity := deepCopy (.affinity | default dict) }}
+{{- if eq (dig $label "absent" $selector | toString) "" }}
+{{- $selector = omit $selector $label }}
+{{- if dig "requireControlPlaneLabel" true .files }}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $terms := dig "nodeAffinity" $required "nodeSelectorTerms" (list dict) $affinity }}
+{{- range $term := $terms }}
+{{- $_ := set $term "matchExpressions" (append ($term.matchExpressions | default list) (dict "key" $label "operator" "Exists")) }}
+{{- end }}
+{{- $affinity = mergeOverwrite $affinity (dict "nodeAffinity" (dict $required (dict "nodeSelectorTerms" $terms))) }}
+{{- end }}
+{{- end }}
+{{- include "mintlog.place" (dict "Values" (dict "nodeSelector" $selector "tolerations" .files.tolerations "affinity" $affinity)) }}
+{{- end -}}
+
+{{/* The directory of the audit log, or the one above the first wildcard of a pattern. */}}
+{{- define "mintlog.auditDirectory" -}}
+{{ regexFind "^[^*?[]*" .Values.ingest.files.auditLog | dir }}
+{{- end -}}
+
 {{/* What follows the audit log's files mounts. */}}
 {{- define "mintlog.auditVolume" -}}
 - name: audit
-  hostPath: {path: {{ dir .Values.ingest.files.auditLog }}, type: Directory}
+  hostPath: {path: {{ include "mintlog.auditDirectory" . }}, type: Directory}
 {{- end -}}
 {{- define "mintlog.auditMount" -}}
-- {name: audit, mountPath: {{ dir .Values.ingest.files.auditLog }}, readOnly: true}
+- {name: audit, mountPath: {{ include "mintlog.auditDirectory" . }}, readOnly: true}
 {{- end -}}
 {{- define "mintlog.auditArguments" -}}
 - --audit-log={{ .Values.ingest.files.auditLog }}

@@ -26,8 +26,7 @@ spec:
     spec:
       {{- include "mintlog.pod" $part | nindent 6 }}
       {{- if $files }}
-      nodeSelector: {{ toJson .Values.ingest.files.nodeSelector }}
-      tolerations: {{ toJson .Values.ingest.files.tolerations }}
+      {{- include "mintlog.placeAtAuditLog" (dict "files" .Values.ingest.files) | nindent 6 }}
       {{- else }}
       {{- include "mintlog.place" . | nindent 6 }}
       {{- include "mintlog.spread" $part | nindent 6 }}
