@@ -250,17 +250,18 @@ func judgeEvents(f eventFacts) []Finding {
 func (f eventFacts) judgeArrival(place string, a arrival, mend, unasked string) Finding {
 	waited := f.waited.Round(time.Second)
 	const policy = "use deploy/audit/policy.yaml as kube-apiserver's --audit-policy-file, or merge its two parts into yours"
+	const stages = "move a top-level omitStages of the audit policy into your own rules, or else " + policy
 	switch {
 	case a.complete():
 		return good("both its audit events arrived in %s, the last after %s", place, a.after.Round(10*time.Millisecond))
 	case a.err != nil && !errors.Is(a.err, context.DeadlineExceeded):
 		return warn(unasked, "cannot tell whether its audit events arrived in %s: %s", place, words(a.err))
 	case a.final && !f.strict:
-		return warn("if you control the audit policy, "+policy, "its final audit event arrived in %s, but RequestReceived did not within %s: attribution works, but strict mode would not", place, waited)
+		return warn("if you control the audit policy, "+stages, "its final audit event arrived in %s, but RequestReceived did not within %s: attribution works, but strict mode would not", place, waited)
 	case !a.final && f.delayExpected:
 		return warn("run doctor with a --wait as long as the attribution deadline", "its final audit event did not arrive in %s within %s, which is still inside the attribution deadline", place, waited)
 	case a.final:
-		return fail(policy+": it must not omit the stage RequestReceived of mint and revoke", "its final audit event arrived in %s, and RequestReceived did not within %s", place, waited)
+		return fail(stages+": it must not omit the stage RequestReceived of mint and revoke", "its final audit event arrived in %s, and RequestReceived did not within %s", place, waited)
 	case a.received:
 		return fail(policy+": it must record the stage ResponseComplete", "its RequestReceived arrived in %s, and the final audit event did not within %s", place, waited)
 	}

@@ -4,12 +4,17 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
+	auditpolicy "k8s.io/apiserver/pkg/audit/policy"
+	"k8s.io/apiserver/pkg/authentication/user"
+	"k8s.io/apiserver/pkg/authorization/authorizer"
 
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -51,6 +56,31 @@ func TestMergedAuditPolicy(t *testing.T) {
 				return level != ""
 			})
 			require.Equal(t, c.level, level)
+		})
+	}
+}
+
+// Kubernetes's sample policy omits RequestReceived at the top level.
+func TestMergedPolicyKeepsReceptions(t *testing.T) {
+	shipped, err := os.ReadFile("../../../deploy/audit/policy.yaml")
+	require.NoError(t, err)
+	mint := authorizer.AttributesRecord{
+		User: &user.DefaultInfo{Name: "jane"}, Verb: "create", ResourceRequest: true,
+		APIGroup: event.Group, Resource: event.Resource, Subresource: "mint", Namespace: "shop", Name: "orders.blue",
+	}
+	const secondPart, ownRule = "  # PART 2", "  - {level: Metadata, omitStages: [RequestReceived]}\n"
+	for name, c := range map[string]struct {
+		policy    string
+		isOmitted bool
+	}{
+		"left at the top level":       {string(shipped) + "omitStages: [RequestReceived]\n", true},
+		"moved into the user's rules": {strings.Replace(string(shipped), secondPart, ownRule+secondPart, 1), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			merged, err := auditpolicy.LoadPolicyFromBytes([]byte(c.policy))
+			require.NoError(t, err)
+			omitted := auditpolicy.NewPolicyRuleEvaluator(merged).EvaluatePolicyRule(mint).OmitStages
+			require.Equal(t, c.isOmitted, slices.Contains(omitted, "RequestReceived"))
 		})
 	}
 }
