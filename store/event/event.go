@@ -201,8 +201,7 @@ func (e *Event) Outcome() Outcome {
 	if e.Stage == RequestReceived {
 		return Received
 	}
-	// A log shipper may drop the decision, but only an authorized request gets a 2xx.
-	if decision := e.Decision(); decision != "allow" && (decision != "" || !e.reportsSuccess()) {
+	if !e.mayBeAuthorized() {
 		return Refused
 	}
 	if e.Stage != ResponseComplete || e.ResponseStatus == nil {
@@ -216,6 +215,20 @@ func (e *Event) Outcome() Outcome {
 		return Succeeded
 	}
 	return Indeterminate
+}
+
+// mayBeAuthorized allows for a log shipper that drops the decision. Only an authorized request gets a 2xx, and a read can
+// have sent data before it ended with any status.
+func (e *Event) mayBeAuthorized() bool {
+	if decision := e.Decision(); decision != "" {
+		return decision == "allow"
+	}
+	if e.reportsSuccess() {
+		return true
+	}
+	isRead := e.Verb == "get" || e.Verb == "list" || e.Verb == "watch"
+	isRejected := e.ResponseStatus != nil && e.ResponseStatus.Code/100 == 4
+	return isRead && !isRejected
 }
 
 func (e *Event) reportsSuccess() bool {
