@@ -35,6 +35,9 @@ type Installation struct {
 // Installation asks the APIService, which every installation has, and then the parts. Where that fails it is the usual one.
 func (c *Cluster) Installation(ctx context.Context) (*Installation, error) {
 	i := &Installation{Namespace: "mintlog", Told: map[string]string{}}
+	if err := c.logIn(ctx); err != nil {
+		return i, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, kubernetesTimeout)
 	defer cancel()
 	services := c.Objects.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"})
