@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
@@ -193,7 +192,7 @@ func (c *client) answer(ctx context.Context, request *rest.Request, a call) ([]b
 // explain turns the error of a request into a failure, and suggests a similar name if the credential was not found.
 func (c *client) explain(ctx context.Context, a call, err error) *failure {
 	f := a.failed(err)
-	if f.code == exitNotFound && a.credential != "" && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse) {
+	if f.code == exitNotFound && a.credential != "" && !isNotServed(err) {
 		f.hint = c.suggest(ctx, a.credential) + f.hint
 	}
 	return f

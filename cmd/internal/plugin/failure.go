@@ -120,7 +120,7 @@ func (c call) failed(err error) *failure {
 		f.code, f.hint = exitRefused, c.forbidden(err)
 	case apierrors.IsUnauthorized(err):
 		f.hint = "Authentication failed: log in again, or choose another --context."
-	case apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse):
+	case isNotServed(err):
 		f.code = exitNotFound
 		f.hint = "This cluster does not serve credentials.credentials.cozystack.io/v1alpha1. Check: " + c.kubectl("get", "apiservices")
 	case apierrors.IsNotFound(err):
@@ -181,6 +181,18 @@ func (c call) later(err error) string {
 func (c call) unknown() string {
 	return "Unless the server says that nothing was written, the password may have changed. The request was not retried.\n" +
 		"Before you " + c.subresource + " again, check for a new entry, whose password would be lost: " + c.history()
+}
+
+// isNotServed tells an unknown API from an unknown object. kube-apiserver responds with plain text, or since 1.38 with a
+// Status that names no object.
+func isNotServed(err error) bool {
+	status, isStatus := errors.AsType[*apierrors.StatusError](err)
+	if !isStatus || !apierrors.IsNotFound(err) {
+		return false
+	}
+	details := status.ErrStatus.Details
+	namesNothing := details == nil || details.Name+details.Kind == ""
+	return namesNothing || apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }
 
 // isNotEnrolled tells the mint server's refusal of a whole namespace from one of RBAC's.
