@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/refusal"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -229,7 +230,9 @@ func reason(err error) string {
 func safe(doing, err error) error {
 	var status apierrors.APIStatus
 	var transport *url.Error
-	switch {
+	switch cause := refusal.Cause(err); {
+	case cause != "":
+		return fmt.Errorf("%w: %s", doing, cause)
 	case errors.As(err, &status):
 		return fmt.Errorf("%w: the API server returned %d %s", doing, status.Status().Code, status.Status().Reason)
 	case errors.As(err, &transport), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/internal/refusal"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
@@ -215,6 +216,9 @@ func (c *Controller) removeOne(ctx context.Context, release *informers.Release, 
 
 // quiet is an error of a request about a Secret without the words of the API server, which may quote what is stored.
 func quiet(err error) error {
+	if cause := refusal.Cause(err); cause != "" {
+		return errors.New(cause)
+	}
 	if reason := apierrors.ReasonForError(err); reason != metav1.StatusReasonUnknown {
 		return fmt.Errorf("the API server returned %s", reason)
 	}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/internal/namedaccess"
+	"github.com/mintlog/mintlog/internal/refusal"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/definition"
@@ -399,9 +400,9 @@ func (m *minter) write(ctx context.Context, d draft, base, next *corev1.Secret) 
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return false, nil, conflict(d.credential, "its namespace is being deleted")
 	case apierrors.IsForbidden(err):
-		return false, nil, forbidden(d.request, "write")
+		return false, nil, withCause(forbidden(d.request, "write"), d.credential, err)
 	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsRequestEntityTooLargeError(err):
-		return false, nil, notAdmitted(d.credential)
+		return false, nil, withCause(notAdmitted(d.credential), d.credential, err)
 	case apierrors.IsTooManyRequests(err), apierrors.IsUnauthorized(err):
 		return false, nil, tryAgain(d.credential, "kube-apiserver did not accept the write; nothing was written")
 	case d.dryRun:
@@ -496,6 +497,15 @@ func notAdmitted(credential string) error {
 		Status: metav1.StatusFailure, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid,
 		Message: fmt.Sprintf("credentials %q: kube-apiserver did not admit its account Secret, because it is invalid or violates a policy; nothing was written", credential),
 	}}
+}
+
+// withCause keeps the code of a response, and replaces its message if it is known what refused the write.
+func withCause(response error, credential string, writeErr error) error {
+	status, isStatus := errors.AsType[*apierrors.StatusError](response)
+	if cause := refusal.Cause(writeErr); isStatus && cause != "" {
+		status.ErrStatus.Message = fmt.Sprintf("credentials %q: kube-apiserver did not admit its account Secret; nothing was written, because %s", credential, cause)
+	}
+	return response
 }
 
 // tryAgain is a 503 that a client may repeat by itself after a second: nothing was written.

@@ -146,7 +146,7 @@ func (c call) forbidden(err error) string {
 		return "Impersonation is not allowed: omit --as, or ask a cluster administrator for the impersonate verb."
 	case isNotEnrolled(err):
 		return "If " + printable.Name(c.namespace) + " is the right namespace, ask a platform administrator to enroll it."
-	case namedaccess.IsNotGranted(err.Error()), strings.Contains(err.Error(), "strict attribution requires"):
+	case namedaccess.IsNotGranted(err.Error()), strings.Contains(err.Error(), "strict attribution requires"), strings.Contains(err.Error(), "did not admit"):
 		return "" // the message has the fix, and the caller lacks nothing
 	case c.subresource != "":
 		return fmt.Sprintf("You need create on credentials/%s in %s.\nCheck: %s", c.subresource, printable.Name(c.namespace),
