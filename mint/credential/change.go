@@ -29,6 +29,7 @@ import (
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/format"
 	"github.com/mintlog/mintlog/mint/informers"
+	"github.com/mintlog/mintlog/mint/internal/distinct"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/history"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -204,7 +205,11 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 	}
 	if r.operation == ledger.Revoke && secret != nil {
 		d.format = book(secret).Newest().Format
-		d.stored, err = format.Replacement(d.format, m.Random, secret.Data[corev1.BasicAuthPasswordKey])
+		replacement, err := distinct.Draw(visibleUsername(d.format, string(secret.Data[corev1.BasicAuthUsernameKey])), func() (string, error) {
+			stored, err := format.Replacement(d.format, m.Random, secret.Data[corev1.BasicAuthPasswordKey])
+			return string(stored), err
+		})
+		d.stored = []byte(replacement)
 		return d, err
 	}
 	deadline, _ := ctx.Deadline()
@@ -218,7 +223,7 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 	if r.operation == ledger.Revoke && block.Format.Kind == definition.BuiltIn {
 		generate = format.NewFourClassPassword // as for an account with a Secret
 	}
-	password, err := generate(m.Random)
+	password, err := distinct.Draw(visibleUsername(block.Format.Name, account.Username), func() (string, error) { return generate(m.Random) })
 	if err != nil {
 		return draft{}, err
 	}
@@ -230,6 +235,14 @@ func (m *minter) draft(ctx context.Context, r request, release *informers.Releas
 		d.password = password
 	}
 	return d, err
+}
+
+// visibleUsername returns the username if the engine receives the password itself, and so can compare the two.
+func visibleUsername(formatName, username string) string {
+	if formatName != "plaintext" {
+		return ""
+	}
+	return username
 }
 
 // draftEarly hashes the password of a mint while the live Secret is being read. A draft depends on the Secret only through

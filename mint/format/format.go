@@ -11,6 +11,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mintlog/mintlog/mint/internal/distinct"
 )
 
 // A Formatter returns the stored form of an account's password. What it draws by chance, it draws from random. Its
@@ -85,7 +87,8 @@ func Unissued(name string, p Parameters, random io.Reader, username string) ([]b
 	if f.unissued != nil {
 		return f.unissued(p, random)
 	}
-	password, err := NewFourClassPassword(random) // if the engine's policy rejected it, the old password would keep working
+	// If the engine's policy rejected it, the old password would keep working.
+	password, err := distinct.Draw(username, func() (string, error) { return NewFourClassPassword(random) })
 	if err != nil {
 		return nil, err
 	}
