@@ -34,7 +34,7 @@ var (
 	engineNames = slices.Sorted(maps.Keys(login.Engines))
 	hostname    = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 	// Without a pause, a check fails three logins in two seconds, which can lock an account before its operator has acted.
-	defaultBackoff = map[string]time.Duration{"mariadb": 4 * time.Second, "mysql": 4 * time.Second}
+	defaultBackoff = map[string]time.Duration{"mariadb": 4 * time.Second, "mysql": 4 * time.Second, "opensearch": 30 * time.Second}
 )
 
 // loginFlags say where and how to log in.
@@ -55,7 +55,7 @@ func (f *loginFlags) Add(cmd *cobra.Command) {
 		flags.StringVar(&f.database, "database", "", "Database for the login check. On PostgreSQL, the login needs CONNECT on it. Behind a pooler, it must be one that the pooler serves. On MongoDB it is the authentication database, and on RabbitMQ the virtual host.")
 	}
 	flags.StringVar(&f.path, "http-path", "/", "Path that requires the password, for a login check over HTTP.")
-	flags.DurationVar(&f.backoff, "login-backoff", 0, "Minimum pause after a refused login, for engines that lock an account after failed logins. Defaults to 4s for MySQL and MariaDB.")
+	flags.DurationVar(&f.backoff, "login-backoff", 0, "Minimum pause after a refused login, for engines that lock an account after failed logins. Defaults to 4s for MySQL and MariaDB, and 30s for OpenSearch.")
 	flags.StringVar(&f.tlsMode, "tls", tlsVerify, "TLS mode for the login check: verify-full, require (any certificate) or disable.")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "PEM file with the database's CA. Defaults to the system roots.")
 	flags.StringVar(&f.tlsName, "tls-name", "", "Expected name in the database's certificate. Defaults to the host of --address.")

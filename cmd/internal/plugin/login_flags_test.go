@@ -17,6 +17,7 @@ func TestLoginBackoff(t *testing.T) {
 	}{
 		"MySQL can lock":     {"MySQL", 0, 4 * time.Second},
 		"MariaDB can lock":   {"MariaDB", 0, 4 * time.Second},
+		"OpenSearch blocks":  {"OpenSearch", 0, 30 * time.Second},
 		"Valkey cannot lock": {"Valkey", 0, 0},
 		"the flag wins":      {"MySQL", time.Second, time.Second},
 	} {

@@ -42,7 +42,7 @@ var conformanceCases = map[string]conformanceCase{
 	"clickhouse":   {start: fromDebian(engines.StartClickHouse)},
 	"htpasswd":     {start: fromDebian(startGallery)},
 	"mariadb":      {start: startMariaDBWithPolicy},
-	"mongodb":      {start: fromConda(new(engines.MongoDB)), slow: true},
+	"mongodb":      {start: fromConda(new(engines.MongoDB)), slow: true, special: (*conformance).arbiter},
 	"mysql":        {start: fromConda(new(engines.MySQL)), policy: true, invalidNames: []string{strings.Repeat("a", 33)}, special: (*conformance).sessionsAndLockout},
 	"nats":         {start: func(t *testing.T) listeningEngine { return started(t, new(engines.NATS)) }},
 	"opensearch":   {start: startOpenSearch, slow: true, policy: true},
@@ -149,6 +149,9 @@ func (c *conformance) withCheck(t *testing.T, stdin, verb string, arguments ...s
 	tls := []string{"--tls=disable"}
 	if server, ok := c.engine.(interface{ CA() string }); ok {
 		tls = []string{"--tls-ca=" + server.CA(), "--tls-name=" + engines.TLSName}
+	}
+	if _, pausesLong := c.engine.(*engines.OpenSearch); pausesLong {
+		arguments = append(arguments, "--login-backoff=1s")
 	}
 	return startPlugin(t, c.sandbox, stdin, slices.Concat([]string{verb, "--timeout=1m", "--address=" + c.engine.Address()}, tls, arguments)...)
 }
@@ -312,4 +315,12 @@ func startOpenSearch(t *testing.T) listeningEngine {
 	compose, err := os.ReadFile(kinds + "gallery/chart/files/compose.sh")
 	require.NoError(t, err)
 	return fromConda(&engines.OpenSearch{Site: engines.Site{Compose: string(compose)}})(t)
+}
+
+// An arbiter checks no password, and the driver sends it none.
+func (c *conformance) arbiter(t *testing.T) {
+	address, err := c.engine.(*engines.MongoDB).StartArbiter(t.Context())
+	require.NoError(t, err)
+	run := startPlugin(t, c.sandbox, "wrong", "wait", "--for=login", c.name+".blue", "--address="+address, "--tls=disable", "--timeout=1m")
+	run.awaitMessage(t, "as an arbiter never does")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"net"
 	"strings"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -76,4 +77,33 @@ func (m *MongoDB) command(ctx context.Context, as *options.Credential, command a
 		return err
 	}
 	return errors.Join(client.Database("admin").RunCommand(ctx, command).Err(), client.Disconnect(ctx))
+}
+
+// StartArbiter starts a replica set beside the server, and returns the address of its arbiter. Both end with ctx.
+func (m *MongoDB) StartArbiter(ctx context.Context) (string, error) {
+	var members bson.A
+	var addresses []string
+	for id, name := range []string{"member", "arbiter"} {
+		var port string
+		if err := errors.Join(freePorts(&port), m.makeFolder(m.path(name))); err != nil {
+			return "", err
+		}
+		address := net.JoinHostPort(host, port)
+		started, err := process.Start(ctx, process.Options{
+			Name: name, Path: m.installed("mongod"), Ready: process.Listens(address), LogFile: m.path(name + ".log"), Directory: m.path(), Credential: m.owner,
+			Arguments: []string{"--replSet=set", "--dbpath=" + name, "--bind_ip=" + host, "--port=" + port, "--nounixsocket"},
+		})
+		if err != nil {
+			return "", err
+		}
+		context.AfterFunc(ctx, func() { _ = started.Stop() })
+		members = append(members, bson.M{"_id": id, "host": address, "arbiterOnly": name == "arbiter"})
+		addresses = append(addresses, address)
+	}
+	client, err := mongo.Connect(options.Client().SetHosts(addresses[:1]).SetDirect(true))
+	if err != nil {
+		return "", err
+	}
+	initiate := bson.M{"replSetInitiate": bson.M{"_id": "set", "members": members}}
+	return addresses[1], errors.Join(client.Database("admin").RunCommand(ctx, initiate).Err(), client.Disconnect(ctx))
 }

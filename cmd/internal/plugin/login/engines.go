@@ -2,6 +2,7 @@ package login
 
 import (
 	"cmp"
+	"net"
 	"strings"
 )
 
@@ -22,11 +23,11 @@ var Engines = map[string]Engine{
 	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}, nil},
 	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, mysqlSessions},
 	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}, nil},
-	"opensearch": {9200, 9200, httpLogin, []attempt{httpLogin}, nil},
+	"opensearch": {9200, 9200, httpLogin, []attempt{httpUnknownUser}, nil},
 	"postgresql": {5432, 5432, postgresLogin, nil, postgresSessions}, // with SCRAM, the server proves that it knows the password
 	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}, nil},
 	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil},
-	"valkey":     {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil},
+	"valkey":     {6379, 6379, onEveryNode(redisLogin, net.DefaultResolver.LookupNetIP), []attempt{redisLogin, redisAnonymous}, nil},
 }
 
 var (

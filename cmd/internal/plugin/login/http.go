@@ -24,6 +24,12 @@ func httpLogin(ctx context.Context, a Account, password string) result {
 	return a.unexpectedStatus(status)
 }
 
+// httpUnknownUser is a control that does not count against the limit of failed logins of a real user.
+func httpUnknownUser(ctx context.Context, a Account, password string) result {
+	a.Username = unknownUsername()
+	return httpLogin(ctx, a, password)
+}
+
 // clickHouseRefusal matches the codes for an unknown user and a wrong password, whose HTTP status depends on the version.
 var clickHouseRefusal = regexp.MustCompile(`^Code: (192|193|516)\b`)
 

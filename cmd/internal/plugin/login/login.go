@@ -128,6 +128,8 @@ func (a Account) checkControls(ctx context.Context) result {
 	return success
 }
 
+func unknownUsername() string { return "mintlog-check-" + rand.Text()[:8] }
+
 func (a Account) try(ctx context.Context, connect attempt, password string) result {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()

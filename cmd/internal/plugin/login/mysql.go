@@ -2,7 +2,6 @@ package login
 
 import (
 	"context"
-	"crypto/rand"
 	"database/sql/driver"
 	"errors"
 	"slices"
@@ -17,7 +16,7 @@ func mysqlLogin(ctx context.Context, a Account, password string) result {
 // mysqlUnknownUser uses a random name, because a wrong password could lock the real account. The server hides that a name is
 // unknown behind the method or state of an arbitrary account, so any of its objections counts as a refusal.
 func mysqlUnknownUser(ctx context.Context, a Account, password string) result {
-	a.Username, a.Database = "mintlog-check-"+rand.Text()[:8], ""
+	a.Username, a.Database = unknownUsername(), ""
 	err := mysqlConnect(ctx, a, password)
 	if _, replied := errors.AsType[*mysql.MySQLError](err); replied || isUnsupportedMySQLMethod(err) {
 		return wrongPassword
