@@ -123,7 +123,7 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 		}
 	}
 	for namespace, number := range applications {
-		if !in[namespace] && accounts[namespace] == 0 {
+		if !in[namespace] && accounts[namespace] == 0 && !c.templates[namespace] {
 			never = append(never, fmt.Sprintf("%s (%d)", namespace, number))
 		}
 	}
@@ -140,6 +140,9 @@ func (d *Doctor) lookAtEnrolments(_ context.Context, c *cluster) []Finding {
 	}
 	if len(idle) > 0 {
 		findings = append(findings, warn("mintlog unenroll NAMESPACE, unless you plan to add applications: the mint server can read every Secret there", "enrolled without an application of a served kind: %s", some(idle)))
+	}
+	if len(whole) == 0 && len(c.templates) > 0 {
+		return append(findings, good("no namespace is enrolled, and Cozystack mints in %s", counted(len(c.templates), "namespace", "namespaces")))
 	}
 	if len(whole) == 0 {
 		return append(findings, warn("mintlog enroll NAMESPACE --accounts ACCOUNTS --add, or without these flags to grant every Secret", "no namespace is enrolled"))

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/mintlog/mintlog/internal/cozystack/detect"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 )
@@ -113,6 +114,9 @@ func (e *Enroller) checkNamespace(ctx context.Context, name string) error {
 	namespace, err := e.namespace(ctx, name)
 	if err == nil && namespace.DeletionTimestamp != nil {
 		return fmt.Errorf("the namespace %s is being deleted", name)
+	}
+	if err == nil && detect.Cozystack(ctx, e.Client.Discovery().RESTClient(), name) {
+		return fmt.Errorf("the namespace %s has CredentialTemplates, so Cozystack mints its passwords, and enrolling it would deny those mints; nothing was changed", name)
 	}
 	return err
 }

@@ -175,7 +175,7 @@ func (c *client) get(ctx context.Context, credential string) ([]byte, error) {
 func (c *client) credential(ctx context.Context, name string) (v1alpha1.Credential, error) {
 	credential, err := c.typed.Get(ctx, name)
 	if err != nil {
-		return v1alpha1.Credential{}, c.call(name).failed(err)
+		return v1alpha1.Credential{}, c.pointToCozystack(ctx, c.call(name), c.call(name).failed(err))
 	}
 	return *credential, nil
 }
@@ -195,7 +195,7 @@ func (c *client) explain(ctx context.Context, a call, err error) *failure {
 	if f.code == exitNotFound && a.credential != "" && !isNotServed(err) {
 		f.hint = c.suggest(ctx, a.credential) + f.hint
 	}
-	return f
+	return c.pointToCozystack(ctx, a, f)
 }
 
 // suggest names the credential that was probably meant, if there is one and the caller may list.

@@ -58,4 +58,24 @@ func TestDoctorDetectsCozystack(t *testing.T) {
 	with := report()
 	require.Contains(t, with, present)
 	require.NotContains(t, with, upcoming)
+
+	const namespace, refusal = "minted-by-cozystack", "has CredentialTemplates"
+	require.NoError(t, kubectl("", "create", "namespace", namespace))
+	require.NoError(t, kubectl(`{"apiVersion": "cozystack.io/v1alpha1", "kind": "CredentialTemplate", "metadata": {"name": "orders.app"}}`, "apply", "--namespace", namespace, "-f", "-"))
+	for name, c := range map[string]struct{ command, want string }{
+		"enroll":             {"mintlog enroll " + namespace, refusal},
+		"enroll by name":     {"mintlog enroll --accounts=orders.blue " + namespace, refusal},
+		"the chart":          {"helm upgrade mintlog " + chartFolder() + " -n mintlog --reuse-values --set=enrolledNamespaces={" + namespace + "}", refusal},
+		"the chart, by name": {"helm upgrade mintlog " + chartFolder() + " -n mintlog --reuse-values --set=enrolledAccounts." + namespace + "={orders.blue}", refusal},
+	} {
+		t.Run(name, func(t *testing.T) {
+			words := strings.Fields(c.command)
+			out, err := i.Command(t.Context(), admin, words[0], words[1:]...).CombinedOutput()
+			require.Error(t, err)
+			require.Contains(t, string(out), c.want)
+			bindings, err := i.Output(t.Context(), admin, "kubectl", "get", "rolebindings,roles", "-o", "name", "--namespace", namespace)
+			require.NoError(t, err)
+			require.Empty(t, bindings)
+		})
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -172,6 +174,10 @@ func (s *Search) rotation(r *Row) (command, safe string) {
 	switch {
 	case r.Kind != Password, r.State == Deleted, r.Namespace == "":
 		return "", ""
+	case r.isCozystacks:
+		request := cli.Suggest(s.command.Flags(), "kubectl", "create", "--raw", cozystack.RequestPath(url.PathEscape(r.Namespace), url.PathEscape(r.Name), "mint"), "-f", "-")
+		command = "echo " + cli.Quote(cozystack.RequestBody) + " | " + request
+		return command, command
 	case r.State == NotApplied:
 		words = []string{"wait", r.Name, "-n", r.Namespace}
 	case r.target != nil: // a mint would lock out the clients of the Secret

@@ -135,6 +135,7 @@ func (p *password) describe(found result) {
 	if row.target = p.target; len(p.held) > 0 {
 		row.merge(p.contexts[p.target.object])
 	}
+	row.isCozystacks = p.account == nil && len(p.mints) > 0 && p.mints[0].Event.ObjectRef.APIGroup == attribution.CozystackGroup
 	found[p.key] = row
 }
 

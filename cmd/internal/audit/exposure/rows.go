@@ -71,7 +71,8 @@ type Row struct {
 	SafeCommand string `json:"safeCommand,omitempty"`
 	ChangedFor  string `json:"changedFor,omitempty"` // the person or impersonated user behind ChangedBy
 
-	target *target // the Secret whose switch replaces this password
+	target       *target // the Secret whose switch replaces this password
+	isCozystacks bool    // Cozystack's own API has minted it
 }
 
 func (r *Row) setChange(action Action, state State, w write) {

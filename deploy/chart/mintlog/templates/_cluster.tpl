@@ -93,3 +93,14 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- $units := dict "m" 1e-3 "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
 {{- mulf (regexFind "[0-9.]+" .) (get $units (regexFind "[A-Za-z]+" .)) | int64 }}
 {{- end -}}
+
+{{/* A JSON list of the namespaces that the values enroll although Cozystack mints there. */}}
+{{- define "mintlog.namespacesOfCozystack" -}}
+{{- $found := list }}
+{{- if .Capabilities.APIVersions.Has "cozystack.io/v1alpha1/CredentialTemplate" }}
+{{- range concat (.Values.enrolledNamespaces | default list) (keys (.Values.enrolledAccounts | default dict)) | uniq }}
+{{- if (lookup "cozystack.io/v1alpha1" "CredentialTemplate" . "").items }}{{ $found = append $found . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end -}}

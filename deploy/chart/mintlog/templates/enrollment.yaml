@@ -1,4 +1,11 @@
 {{- include "mintlog.values" . }}
+{{- /* Like "mintlog enroll". An existing enrollment must not block an upgrade, so the notes warn of that. */}}
+{{- range $namespace := include "mintlog.namespacesOfCozystack" . | fromJsonArray }}
+{{- $rbac := "rbac.authorization.k8s.io/v1" }}
+{{- if not (or (lookup $rbac "RoleBinding" $namespace "mintlog-mint") (lookup $rbac "RoleBinding" $namespace "mintlog-named")) }}
+{{- fail (printf "the namespace %s has CredentialTemplates, so Cozystack mints its passwords, and enrolling it would deny those mints: remove it from enrolledNamespaces and enrolledAccounts" $namespace) }}
+{{- end }}
+{{- end }}
 {{- range $namespace := .Values.enrolledNamespaces }}
 {{- range $part := list "mint" "accounts" }}
 ---
