@@ -166,8 +166,14 @@ func (d *Doctor) lookAtArchive(ctx context.Context, _ *cluster) []Finding {
 		return []Finding{fail("check that VictoriaLogs runs, and that --victorialogs is reachable from this machine and is not vlinsert", "cannot query the archive: %s", words(err))}
 	}
 	findings := []Finding{judgeRetention(keeps, d.Retention)}
+	if d.Archive.HasDiskLimit(ctx) {
+		findings = append(findings, warn("check that VictoriaLogs' -retention.maxDisk… limit leaves room for the whole retention, or remove it",
+			"the archive has a disk limit, which can delete days before the retention ends"))
+	}
 	switch err := d.Archive.CheckInsert(ctx); {
 	case err == nil:
+	case strings.Contains(err.Error(), "disk is full"):
+		findings = append(findings, fail("free disk space for VictoriaLogs, or expand its volume; events wait in the stream meanwhile", "cannot insert into the archive: %s", words(err)))
 	case d.HasInsertURL:
 		findings = append(findings, fail("check that vlinsert runs, and that --victorialogs-insert-url is its URL", "cannot insert into the archive: %s", words(err)))
 	default: // the archiver may have another URL, or other credentials

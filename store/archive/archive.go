@@ -125,6 +125,10 @@ func (a *Archive) ask(ctx context.Context, doing, path string, header http.Heade
 		return answer, nil
 	case answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden: // a proxy may quote the token
 		failure.text += ": check the bearer token, or the username and password"
+	case answer.StatusCode == http.StatusTooManyRequests && doing == "insert":
+		if isReadOnly(answer) {
+			failure.text += ": it is read-only, because its disk is full"
+		}
 	case header.Get("Content-Encoding") == "": // errors of inserts quote the lines sent
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300))
 		failure.text += fmt.Sprintf(": %q", text)
@@ -142,7 +146,7 @@ func (a *Archive) rows(ctx context.Context, logsQL string, handle func(row) erro
 		return err
 	}
 	defer answer.Body.Close()
-	err = readRows(answer.Body, handle)
+	err = readRows(queryResponse{ctx, answer.Body}, handle)
 	if errors.Is(err, errNoRow) {
 		return fmt.Errorf("query: %s: %w", strange(a.base+path, answer), err)
 	}

@@ -133,7 +133,7 @@ func (a *Archive) Verify(ctx context.Context, o VerifyOptions) (Verdict, error) 
 		return Verdict{}, err
 	}
 	c := newChecker(a.cluster, o)
-	c.hasDiskLimit = sync.OnceValue(func() bool { return a.hasDiskLimit(ctx) })
+	c.hasDiskLimit = sync.OnceValue(func() bool { return a.HasDiskLimit(ctx) })
 	if c.changes, err = newChangeChecker(ctx, a, c); err != nil {
 		return Verdict{}, err
 	}

@@ -159,8 +159,8 @@ func (c *checker) hasExpired(day time.Time) bool {
 
 var diskLimitFlag = regexp.MustCompile(`flag\{name="retention\.maxDisk\w+", value="[0.]*[1-9]`)
 
-// hasDiskLimit reports whether VictoriaLogs says that it deletes days to stay within a disk limit.
-func (a *Archive) hasDiskLimit(ctx context.Context) bool {
+// HasDiskLimit reports whether VictoriaLogs says that it deletes days to stay within a disk limit.
+func (a *Archive) HasDiskLimit(ctx context.Context) bool {
 	response, err := a.ask(ctx, "read the flags of VictoriaLogs", "/metrics", http.Header{}, nil)
 	if err != nil {
 		return false // a proxy may not expose them
