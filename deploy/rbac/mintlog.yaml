@@ -293,3 +293,42 @@ rules:
   - apiGroups: [k8s.mariadb.com]
     resources: [users]
     verbs: [list, watch]
+---
+# For people who run "mintlog who". Nobody is bound to these two roles.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: mintlog-auditor}
+rules:
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    resourceNames: [v1alpha1.credentials.cozystack.io]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments, statefulsets]
+    resourceNames: [mintlog, mintlog-mint, mintlog-archiver, mintlog-projector]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [mintlog-seals]
+    verbs: [get]
+  - apiGroups: [credentials.cozystack.io]
+    resources: [credentials]
+    verbs: [get, list]
+  - apiGroups: [mintlog.github.io]
+    resources: [accountsets]
+    verbs: [list]
+---
+# Bind this one only in the namespace of VictoriaLogs: it reaches every port of every pod there.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: mintlog-archive-access}
+rules:
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods/portforward]
+    verbs: [create]

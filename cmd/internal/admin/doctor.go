@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -199,5 +200,22 @@ func printResults(out io.Writer, width int, results []doctor.Result) error {
 			}
 		}
 	}
-	return printable.WriteTable(out, rows)
+	if err := printable.WriteTable(out, rows); err != nil {
+		return err
+	}
+	if denied := countDenied(results); 2*denied > len(results) {
+		_, err := fmt.Fprintf(out, "%d of %d checks lacked a permission, so this says little about the installation. Run doctor as a cluster administrator.\n", denied, len(results))
+		return err
+	}
+	return nil
+}
+
+func countDenied(results []doctor.Result) (count int) {
+	isDenied := func(f doctor.Finding) bool { return strings.HasPrefix(f.Seen, "not checked: missing permission") }
+	for _, r := range results {
+		if slices.ContainsFunc(r.Findings, isDenied) {
+			count++
+		}
+	}
+	return count
 }

@@ -16,9 +16,10 @@ func TestClusterWidePages(t *testing.T) {
 	})
 	t.Run("install", func(t *testing.T) {
 		follow(t, "docs/guides/install.md", sandbox.TenantAcme, admin, map[string]func(){
-			"make build release":       nil, // there is no registry; deploy/release tests the archive
-			"kubectl create namespace": nil, // test/suites/cluster installs
-			"mintlog enrolled":         nil, // test/suites/cluster uninstalls
+			"make build release":                nil, // there is no registry; deploy/release tests the archive
+			"kubectl create namespace":          nil, // test/suites/cluster installs
+			"mintlog enrolled":                  nil, // test/suites/cluster uninstalls
+			"kubectl create clusterrolebinding": nil, // test/suites/e2e binds the role
 		})
 	})
 	t.Run("verify the archive", func(t *testing.T) {

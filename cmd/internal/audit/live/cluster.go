@@ -73,10 +73,26 @@ func SettingsOf(mintlog *connect.Installation) audit.Settings {
 
 func (c *Cluster) Archive(ctx context.Context) (audit.Source, error) {
 	if err := c.archive.Discover(ctx, c.mintlog); err != nil {
-		return nil, fmt.Errorf("%w: %w", audit.ErrNoArchive, err)
+		return nil, fmt.Errorf("%w: %w", audit.ErrNoArchive, c.explainDiscovery(ctx, err))
 	}
 	archived, err := c.archive.OpenOf(c.mintlog)
 	return &Source{Archive: archived, Record: &c.record, Deadline: c.deadline}, err
+}
+
+// explainDiscovery names every missing permission at once, if one of them has kept the archive from being found.
+func (c *Cluster) explainDiscovery(ctx context.Context, err error) error {
+	if c.isRefused {
+		_, _ = c.View()
+	}
+	mayBeRefused := c.mintlog.Told["--victorialogs"] == "" || apierrors.IsForbidden(err)
+	if c.mintlog.Cluster == nil || !mayBeRefused {
+		return err
+	}
+	missing := c.mintlog.MissingPermissions(ctx)
+	if len(missing) == 0 {
+		return err
+	}
+	return audit.ForbiddenError{Err: errors.New("you lack these permissions: " + strings.Join(missing, ", "))}
 }
 
 func (c *Cluster) ReadSeals(ctx context.Context) error {

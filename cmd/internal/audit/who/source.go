@@ -28,6 +28,10 @@ func (s *Search) open(ctx context.Context) error {
 func (s *Search) connect(ctx context.Context) (err error) {
 	settings, unreachable := s.cluster.Find(ctx)
 	s.Source, err = s.cluster.Archive(ctx)
+	if errors.Is(err, audit.ErrNoArchive) && audit.IsForbidden(err) {
+		return fmt.Errorf("%w\nAsk for the ClusterRole mintlog-auditor, and for mintlog-archive-access in the namespace of VictoriaLogs.\n"+
+			"A tenant sees the last ten changes of an account with: kubectl credentials history NAME", err)
+	}
 	if errors.Is(err, audit.ErrNoArchive) {
 		return fmt.Errorf("%w\n--victorialogs or --log is required. To reach VictoriaLogs from this machine:\n  %s &\n  export MINTLOG_VICTORIALOGS=http://127.0.0.1:9428",
 			cmp.Or(unreachable, err), settings.PortForward)
