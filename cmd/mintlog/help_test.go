@@ -13,9 +13,19 @@ import (
 func TestHelpPutsPeopleFirst(t *testing.T) {
 	help, err := output(t, "--help")
 	require.NoError(t, err)
-	assert.Regexp(t, `(?s)\n  who .*\n  doctor .*\n  help .*Server Components.*\n  all .*\n\nFlags:`, help)
+	assert.Regexp(t, `(?s)\n  who .*\n  doctor .*\n  help .*\n\nFlags:.*mintlog components`, help)
+	assert.NotContains(t, help, "stream-server")
+	components, err := output(t, "help", "components")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)^Server Components.*\n  all .*\n  stream-server `, components)
 	assert.NotContains(t, help, "Additional Commands")
 	assert.ErrorContains(t, run(t, "mint", "postgres-orders.app"), "kubectl credentials mint postgres-orders.app")
+}
+
+func TestFlagGroups(t *testing.T) {
+	help, err := output(t, "who", "--help")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)\nFlags:\n  -n, --namespace .*--since .*--help .*\nKubernetes flags:\n +--context .*\nVictoriaLogs flags:.*\nSignature flags:`, help)
 }
 
 func TestMistypedCommandLineAdvice(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -18,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/audit/verify"
 	"github.com/mintlog/mintlog/cmd/internal/audit/who"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/help"
 	"github.com/mintlog/mintlog/cmd/internal/serve"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
@@ -49,6 +49,11 @@ func command() *cobra.Command {
 Each password is shown once. Each change is attributed to the user recorded in
 kube-apiserver's audit log. To mint or revoke a password, use the plugin:
 kubectl credentials --help.`,
+		Example: `  mintlog who orders.app -n shop
+  mintlog doctor
+  mintlog ingest check --help
+  mintlog ingest webhook-kubeconfig --help
+  mintlog kms grant --help`,
 		Version:       version.Number(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -58,8 +63,9 @@ kubectl credentials --help.`,
 	administration := addGroup(root, "Administration Commands:", append(admin.Commands(), versionCommand())...)
 	root.SetHelpCommandGroupID(administration)
 	root.SetCompletionCommandGroupID(administration)
-	addGroup(root, "Server Components (run by the Helm chart):", serve.Commands()...)
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
+	components := addGroup(root, "Server Components (run by the Helm chart):", serve.Commands()...)
+	help.Install(root, help.Template())
+	help.MoveToTopic(root, components, "components", "The server components, which the Helm chart runs")
 	printable.Strict(root, func(given string) error { return fmt.Errorf("there is no help about %q", given) })
 	return root
 }

@@ -1,4 +1,4 @@
-// Package plugin has the commands of `kubectl credentials`, and checks a password by logging in to PostgreSQL or MariaDB.
+// Package plugin has the commands of `kubectl credentials`.
 package plugin
 
 import (
@@ -18,6 +18,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // the ways to log in that kubectl knows
 
+	"github.com/mintlog/mintlog/cmd/internal/help"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/cmd/version"
 )
@@ -155,7 +156,7 @@ func newRoot(t terminal) *cobra.Command {
 	c := &connection{flags: flags, flagSet: root.PersistentFlags(), terminal: t}
 	root.PersistentFlags().IntVarP(&c.level, "v", "v", 0, "Log level. At 6 and above, requests are logged to standard error, without headers or bodies.")
 	root.AddCommand(newList(c), newMint(c), newRevoke(c), newSwitch(c), newAdopt(c), newHistory(c), newWait(c), newUI(c), newOptions(t), newVersion(t))
-	root.SetUsageTemplate(usageTemplate)
+	help.Install(root, usageTemplate)
 	root.SetOut(t.out) // the completion command keeps what it writes to
 	printable.Strict(root, func(given string) error { return unknownCommand(root, given) })
 	return root
@@ -169,10 +170,9 @@ Examples:
 {{.Example}}{{end}}{{if .HasAvailableSubCommands}}
 
 Available Commands:{{range .Commands}}{{if .IsAvailableCommand}}
-  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}{{with .LocalNonPersistentFlags.FlagUsagesWrapped 80}}
+  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}{{with flagSections . .LocalNonPersistentFlags}}
 
-Flags:
-{{. | trimTrailingWhitespaces}}{{end}}
+{{.}}{{end}}
 
 Global flags (-n, --context, --as) and exit codes: kubectl credentials options
 `

@@ -71,6 +71,11 @@ func helps(t *testing.T) map[string]string {
 	ask = func(binary, words string, arguments []string) {
 		out, err := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", binary), append(arguments, "--help")...).CombinedOutput()
 		require.NoError(t, err, "%s: %s", words, out)
+		if words == "mintlog" {
+			components, err := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", binary), "help", "components").Output()
+			require.NoError(t, err)
+			out = slices.Concat(out, []byte("\n"), components, []byte("\n"))
+		}
 		all[words] = string(out)
 		for _, group := range commandGroup.FindAllStringSubmatch(string(out), -1) {
 			for line := range strings.Lines(group[1]) {
