@@ -22,7 +22,7 @@ check . "$(tool typescript tsgo)" --project mint/page
 check . "$(tool actionlint actionlint)" .github/workflows/*.yaml
 check . find test -name '*.sh' -exec shellcheck --external-sources --severity=warning {} +
 
-unformatted=$(gofmt -l ./*.go cmd deploy ingest internal mint projector store test) || status=1
+unformatted=$(gofmt -l cmd deploy ingest internal mint projector store test) || status=1
 if [ -n "$unformatted" ]; then
   echo "run gofmt on: $unformatted" >&2
   status=1

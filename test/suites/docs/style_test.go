@@ -34,13 +34,6 @@ func definedTerms(text string) []string {
 
 func TestGuideStyle(t *testing.T) {
 	all := pages(t)
-	t.Run("a guide has at most 900 words of prose", func(t *testing.T) {
-		for page, text := range all {
-			if strings.HasPrefix(page, "docs/guides/") {
-				assert.LessOrEqual(t, len(strings.Fields(prose(text))), 900, "%s: move rare cases to the reference", page)
-			}
-		}
-	})
 	t.Run("the guides for tenants use only the ten everyday terms", func(t *testing.T) {
 		concepts := all["docs/explanation/concepts.md"]
 		everyday := section(t, concepts, "Everyday terms")

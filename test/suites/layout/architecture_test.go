@@ -1,4 +1,4 @@
-package mintlog_test
+package layout
 
 import (
 	"io/fs"

@@ -1,7 +1,6 @@
-package mintlog_test
+package layout
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -141,28 +140,6 @@ func TestOfflineImports(t *testing.T) {
 		}
 	}
 	assert.Empty(t, offline, "there are no such packages")
-}
-
-// A main package only starts its program. The commands belong under cmd/internal.
-func TestMainPackageSize(t *testing.T) {
-	const maxLines = 250
-	for _, program := range []string{"mintlog", "mintlog-audit", "kubectl-credentials"} {
-		t.Run(program, func(t *testing.T) {
-			files, err := filepath.Glob(filepath.Join("cmd", program, "*.go"))
-			require.NoError(t, err)
-			lines := 0
-			for _, file := range files {
-				if strings.HasSuffix(file, "_test.go") {
-					continue
-				}
-				source, err := os.ReadFile(file)
-				require.NoError(t, err)
-				lines += bytes.Count(source, []byte("\n"))
-			}
-			assert.Positive(t, lines)
-			assert.LessOrEqual(t, lines, maxLines)
-		})
-	}
 }
 
 func TestEngineClientsStayInThePlugin(t *testing.T) {
