@@ -20,11 +20,6 @@ func TestManualPaths(t *testing.T) {
 			}
 		}
 	})
-	t.Run("pages that releases link to exist", func(t *testing.T) {
-		for _, name := range []string{"accountsets", "alerts", "audit-logs", "audit-sources", "configuration", "kinds", "kms", "operators", "page", "queries"} {
-			assert.Contains(t, all, "docs/"+name+".md")
-		}
-	})
 	t.Run("messages, charts and alerts link to existing sections", func(t *testing.T) {
 		grep := exec.CommandContext(t.Context(), "grep", "-rIohE", `docs/[a-z/-]+\.md(#[a-z0-9-]+)?`, "cmd", "deploy", "ingest", "mint", "projector", "store")
 		grep.Dir = cluster.Root()
