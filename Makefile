@@ -28,7 +28,7 @@ servers: ## put mintlog and the servers of "make test" into bin/
 tools: ## put mintlog and the servers and tools of test-all into bin/
 	@./test/tools/build.sh all
 
-demo: ## mint, log in and attribute a password on real local servers
+demo: ## rotate, mint and attribute passwords on real local servers
 	@./test/tools/build.sh demo
 	@env -u GOGC MINTLOG_INSTALL_PACKAGES=$${MINTLOG_INSTALL_PACKAGES-1} bin/demo
 

@@ -1,5 +1,5 @@
-// Command demo runs the main job on real servers and tells it step by step: a tenant's admin mints a password, logs in
-// to a real PostgreSQL with it, and reads in the credential view that she did it; and what is done past it is found.
+// Command demo runs the main job on real servers, step by step: a password rotates under a running client, and the audit
+// log names who changed it.
 package main
 
 import (
@@ -41,12 +41,10 @@ func tell(ctx context.Context) (err error) {
 		tell  func(context.Context) error
 	}{
 		{"Start etcd, kube-apiserver with an audit log, VictoriaLogs, PostgreSQL and mintlog", s.start},
-		{"The orders application has two accounts and no issued password", s.notIssued},
-		{"Jane, admin of tenant-acme, mints a password and sees it once", s.janeMints},
-		{"She logs in to PostgreSQL with it", s.janeLogsIn},
+		{"Jane, admin of tenant-acme, rotates the shop's password under a running client", s.rotate},
+		{"She mints a password for another account, sees it once, and logs in with it", s.janeMints},
 		{"The history attributes the mint to her, based on kube-apiserver's audit log", s.viewNamesJane},
 		{"Root, admin of the parent tenant, mints on her behalf: both are shown", s.rootMints},
-		{"Ivan can list credentials but cannot mint", s.ivanIsRefused},
 		{"If jane left now, this is what would have to be rotated", s.exposure},
 		{"Jane revokes the password, and the login fails", s.janeRevokes},
 		{"Admission policies deny a direct write, and a break-glass write is reported", s.byHand},
@@ -56,7 +54,6 @@ func tell(ctx context.Context) (err error) {
 			return fmt.Errorf("%s: %w", step.title, err)
 		}
 	}
-	s.times()
 	s.goOn()
 	return nil
 }
@@ -89,15 +86,11 @@ func (s *story) start(ctx context.Context) error {
 	return nil
 }
 
-func (s *story) notIssued(ctx context.Context) error {
-	if _, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "orders", "app", "Report.Reader"); err != nil {
+func (s *story) janeMints(ctx context.Context) error {
+	_, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "orders", "app")
+	if err != nil {
 		return err
 	}
-	return s.show(ctx, sandbox.Jane, "credentials", "list", "-n", sandbox.TenantAcme)
-}
-
-func (s *story) janeMints(ctx context.Context) error {
-	var err error
 	s.password, err = s.capture(ctx, sandbox.Jane, "password", "credentials", "mint", credential, "-n", sandbox.TenantAcme)
 	if err != nil {
 		return err
@@ -109,7 +102,7 @@ func (s *story) janeMints(ctx context.Context) error {
 	}
 	verifier, _, _ := strings.Cut(stored, ":")
 	s.note("the Secret stores only a verifier (%s…), from which the password cannot be recovered", verifier)
-	return nil
+	return s.janeLogsIn(ctx)
 }
 
 func (s *story) janeLogsIn(ctx context.Context) error {
@@ -142,16 +135,6 @@ func (s *story) rootMints(ctx context.Context) error {
 		return err
 	}
 	return s.show(ctx, sandbox.Jane, "get", "credential", credential, "-n", sandbox.TenantAcme)
-}
-
-func (s *story) ivanIsRefused(ctx context.Context) error {
-	if err := s.show(ctx, sandbox.Ivan, "credentials", "list", "-n", sandbox.TenantAcme); err != nil {
-		return err
-	}
-	if err := s.show(ctx, sandbox.Ivan, "credentials", "mint", credential, "-n", sandbox.TenantAcme); err == nil {
-		return errors.New("ivan was not refused")
-	}
-	return nil
 }
 
 // exposure lists root's mint as well, because it ran as jane.
@@ -206,33 +189,23 @@ func (s *story) byHand(ctx context.Context) error {
 	return s.show(ctx, sandbox.Jane, history...)
 }
 
-// whoRotated asks what was done, and what was refused. It leaves out the time before the installation, which is not covered.
+// whoRotated asks what was done. It leaves out the time before the installation, which is not covered.
 func (s *story) whoRotated(ctx context.Context) error {
 	record, err := seals.Read(ctx, s.sandbox.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().ConfigMaps(sandbox.Namespace))
 	if err != nil {
 		return err
 	}
 	installed := record.Created.Add(time.Second).UTC().Format(time.RFC3339)
-	for _, question := range []struct {
-		arguments []string
-		answer    []string // the table is whole when it holds these
-	}{
-		{[]string{"who", "--since", installed}, []string{"new password", "revoked", "root, acting as", sandbox.ClusterAdmin}},
-		{[]string{"who", "--since", installed, "--denied"}, []string{"ivan"}},
-	} {
-		s.type_("sre", "mintlog "+strings.Join(question.arguments, " "))
-		if err := wait.Until(ctx, func(ctx context.Context) error {
-			answer, err := s.sandbox.Command(ctx, sandbox.ClusterAdmin, "mintlog", question.arguments...).CombinedOutput()
-			if err != nil || !isArchived(string(answer), question.answer) {
-				return errors.Join(err, fmt.Errorf("the archive is incomplete:\n%s", answer))
-			}
-			_, err = fmt.Fprintln(s.out, string(answer))
-			return err
-		}); err != nil {
-			return err
+	question := []string{"who", "--since", installed}
+	s.type_("sre", "mintlog "+typed(question))
+	return wait.Until(ctx, func(ctx context.Context) error {
+		answer, err := s.sandbox.Command(ctx, sandbox.ClusterAdmin, "mintlog", question...).CombinedOutput()
+		if err != nil || !isArchived(string(answer), []string{"new password", "revoked", "root, acting as", sandbox.ClusterAdmin}) {
+			return errors.Join(err, fmt.Errorf("the archive is incomplete:\n%s", answer))
 		}
-	}
-	return nil
+		_, err = fmt.Fprintln(s.out, string(answer))
+		return err
+	})
 }
 
 // isArchived reports whether an answer has all the words, and takes every row from signed events.

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"text/tabwriter"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -30,12 +28,7 @@ type story struct {
 	operator *operator
 	login    func(ctx context.Context, role, password string) error
 	password string // the one that jane's shell holds
-	took     []timed
-}
-
-type timed struct {
-	title string
-	time.Duration
+	steps    int    // how many have begun
 }
 
 func (s *story) close() error {
@@ -54,7 +47,7 @@ func (s *story) close() error {
 
 func (s *story) introduce() {
 	fmt.Fprint(s.out, `
-A tenant mints a database password and sees it once. mintlog attributes the change using kube-apiserver's audit log.
+A tenant rotates one database password and mints another. mintlog attributes each change using kube-apiserver's audit log.
 The demo starts temporary servers on this machine. Each prompt shows the user who runs the command.
 `)
 }
@@ -66,22 +59,11 @@ README.md lists the other pages of the manual.
 `)
 }
 
-// step tells one step under its heading and keeps its time.
+// step tells one step under its heading.
 func (s *story) step(ctx context.Context, title string, tell func(context.Context) error) error {
-	fmt.Fprintf(s.out, "\n── %d. %s\n\n", len(s.took)+1, title)
-	start := time.Now()
-	err := tell(ctx)
-	s.took = append(s.took, timed{title, time.Since(start)})
-	return err
-}
-
-func (s *story) times() {
-	fmt.Fprint(s.out, "\n── How long each step took\n\n")
-	w := tabwriter.NewWriter(s.out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	for i, t := range s.took {
-		fmt.Fprintf(w, "%d.\t%.2f s\t %s\n", i+1, t.Seconds(), t.title)
-	}
-	_ = w.Flush()
+	s.steps++
+	fmt.Fprintf(s.out, "\n── %d. %s\n\n", s.steps, title)
+	return tell(ctx)
 }
 
 func (s *story) note(format string, arguments ...any) {
