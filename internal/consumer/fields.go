@@ -41,9 +41,9 @@ type field struct {
 const (
 	usernameName = `user(?:[-_. ]?(?:name|id))?`
 	passwordName = `pass(?:word|wd)?|pwd`
-	tokenName    = `token|secret|api[-_.]?key`
+	tokenName    = `token|secret|(?:api|private)[-_.]?key`
 	quote        = `(?:\\?["'])?`
-	assignment   = quote + `[ \t]*(?:=>|[=:>,])[ \t]*` + quote
+	assignment   = quote + `(?:\]?[ \t]*(?:=>|[=:>,])|[ \t]+value=)[ \t]*` + quote
 )
 
 // In both patterns, the groups are the prefix, and then a username, a loose username, a password and a token.

@@ -132,7 +132,10 @@ var (
 	emptyValue = regexp.MustCompile(`^(?:$|[\r\n"';,@])`)
 	// variable matches the ways in which shells, templates and frameworks take a value from elsewhere.
 	variable = regexp.MustCompile(`^(?:\$[{(]|\$[A-Z_]+\b|\{\{|<%|%\(|%env|#\{|!env|file:|/[a-z]+/|ENV\b|os\.|process\.env|(?:get)?env\()[^\n@;]*`)
-	name     = regexp.MustCompile(`[\w-]+`)
+	// call matches the others: any function, lookup or interpolation.
+	call      = regexp.MustCompile(`^[\w.:$]+[({\[][^\n;]*[)}\]]`)
+	name      = regexp.MustCompile(`[\w-]+`)
+	firstWord = regexp.MustCompile(`^[\w-]+`)
 )
 
 // refersToLogin reports whether a field takes its value from elsewhere, and not from another secret of the same Secret.
@@ -140,7 +143,10 @@ func (s *scan) refersToLogin(f field, text string) bool {
 	if f.syntax == wholeValue { // such as PGPASS, whose value is a line with the password
 		return text == "" || s.containsPassword(text)
 	}
-	reference := variable.FindString(text)
+	reference := cmp.Or(variable.FindString(text), call.FindString(text))
+	if _, isKey := s.data[firstWord.FindString(text)]; isKey {
+		reference = cmp.Or(reference, firstWord.FindString(text))
+	}
 	if reference == "" {
 		return emptyValue.MatchString(text)
 	}

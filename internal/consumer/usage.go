@@ -108,3 +108,35 @@ func FixedUsernames(spec *corev1.PodSpec, usernames []string) (names []string) {
 	}
 	return names
 }
+
+// WithConfigMaps returns a copy of a pod spec in which the variables from ConfigMaps are literal, as far as read knows them.
+func WithConfigMaps(spec *corev1.PodSpec, read func(configMap string) map[string]string) *corev1.PodSpec {
+	resolved := spec.DeepCopy()
+	for _, containers := range [][]corev1.Container{resolved.InitContainers, resolved.Containers} {
+		for i := range containers {
+			containers[i].Env = resolveVariables(containers[i], read)
+		}
+	}
+	return resolved
+}
+
+// resolveVariables returns a container's variables in the order in which later ones override earlier ones.
+func resolveVariables(c corev1.Container, read func(configMap string) map[string]string) (variables []corev1.EnvVar) {
+	for _, from := range c.EnvFrom {
+		if from.ConfigMapRef == nil {
+			continue
+		}
+		for key, value := range read(from.ConfigMapRef.Name) {
+			if !IsStandardKey(from.Prefix + key) { // the Secret may override it
+				variables = append(variables, corev1.EnvVar{Name: from.Prefix + key, Value: value})
+			}
+		}
+	}
+	for _, variable := range c.Env {
+		if from := variable.ValueFrom; from != nil && from.ConfigMapKeyRef != nil {
+			variable = corev1.EnvVar{Name: variable.Name, Value: read(from.ConfigMapKeyRef.Name)[from.ConfigMapKeyRef.Key]}
+		}
+		variables = append(variables, variable)
+	}
+	return variables
+}

@@ -53,12 +53,29 @@ func (o Options) usageOf(meta *metav1.ObjectMeta, spec *corev1.PodSpec, target l
 	}
 	reads := use.reads[o.Secret]
 	use.Usage = target.keys.Usage(reads)
+	readsAllKeys := slices.ContainsFunc(reads, func(read consumer.Read) bool { return read.Key == consumer.AllKeys })
+	if readsAllKeys && target.readConfigMap != nil && !target.namesUsername() {
+		spec = consumer.WithConfigMaps(spec, target.readConfigMap)
+	}
 	for _, container := range consumer.FixedUsernames(spec, target.usernames) {
 		if readsNoSingleKey(container, reads) {
 			use.OnlyPassword = append(use.OnlyPassword, container)
 		}
 	}
 	return use
+}
+
+// configMapData reads each ConfigMap once. That permission is optional, so any failure gives no data.
+func (s *switcher) configMapData(ctx context.Context, name string) map[string]string {
+	data, wasRead := s.configMapsRead[name]
+	if wasRead {
+		return data
+	}
+	if configMap, err := s.configMaps.Get(ctx, name, metav1.GetOptions{}); err == nil {
+		data = configMap.Data
+	}
+	s.configMapsRead[name] = data
+	return data
 }
 
 // readsNoSingleKey reports whether a container reads the Secret as a whole, or may read it through the API.

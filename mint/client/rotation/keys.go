@@ -23,7 +23,14 @@ type layout struct {
 	logins []consumer.Login
 	keys   consumer.Keys // every key, including those that a switch adds
 
-	usernames []string // of the two credentials
+	usernames     []string                            // of the two credentials
+	readConfigMap func(name string) map[string]string // empty if it cannot be read
+}
+
+// namesUsername reports whether a key other than username has the username. Few applications read that one by its own name.
+func (l layout) namesUsername() bool {
+	names := l.keys.Names(func(key consumer.Key) bool { return key.Username })
+	return slices.ContainsFunc(names, func(name string) bool { return !consumer.IsStandardKey(name) })
 }
 
 func (o Options) layoutOf(secret *corev1.Secret, record *planner.Record) layout {
@@ -120,7 +127,7 @@ func (s *switcher) valuesOf(keys consumer.Keys) (map[string][]byte, error) {
 
 // publishedData returns every key that a switch to a login writes.
 func (s *switcher) publishedData(seen *observation, next consumer.Login) (map[string][]byte, error) {
-	if err := s.checkUnidentifiedLogins(seen); err != nil {
+	if err := s.checkUnidentifiedLogins(seen, next.Username); err != nil {
 		return nil, err
 	}
 	data, err := s.valuesOf(seen.layout.rewrite(next))
@@ -148,16 +155,17 @@ func (s *switcher) restoredData(seen *observation) (map[string][]byte, error) {
 
 // checkUnidentifiedLogins fails if the Secret keeps its login under other names than username and password, so that a
 // switch would not reach its clients. If there is no sign that the login is this database's, it only warns.
-func (s *switcher) checkUnidentifiedLogins(seen *observation) error {
+func (s *switcher) checkUnidentifiedLogins(seen *observation, nextUsername string) error {
 	keys := seen.layout.data.UnidentifiedLogins()
 	if len(keys) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("secret/%s lacks the key username or password, so the login in %s cannot be rewritten: add both keys with that login; %s",
+	text := fmt.Sprintf("secret/%s lacks the key username or password, so the login in %s cannot be rewritten: if it is for this database, add both keys with that login; %s",
 		s.Secret, describeKeys(keys), consumer.DeclareUnrelated)
 	isRead := seen.readKeys.Has(consumer.AllKeys) || seen.readKeys.HasAny(keys...)
-	restartsReader := isRead && s.run.Restarts()
-	if restartsReader || seen.Target.HasPassword || len(keysWithUsernames(seen)) > 0 {
+	mayBeRevoked := func(login planner.Login) bool { return login.MayBeInUse && login.Username != nextUsername }
+	mayLockOut := isRead && s.run.Restarts() && slices.ContainsFunc(seen.Logins[:], mayBeRevoked)
+	if mayLockOut || seen.Target.HasPassword || len(keysWithUsernames(seen)) > 0 {
 		return invalid("%s", text)
 	}
 	s.warn(text)
@@ -192,6 +200,11 @@ func (s *switcher) checkKeys(seen *observation, plan *planner.Plan) error {
 		if !keys[name].HoldsLogin() {
 			s.warn(fmt.Sprintf("key %q of secret/%s has one of the usernames with another password, and is left unchanged", name, s.Secret))
 		}
+	}
+	passwords := slices.DeleteFunc(keys.Names(func(key consumer.Key) bool { return key.Password }), consumer.IsStandardKey)
+	if len(passwords) > 0 && !seen.layout.namesUsername() && seen.readKeys.Has(consumer.AllKeys) {
+		s.warn(fmt.Sprintf("secret/%s has the password in %s, but the username only in the key \"username\": a client that takes its username from elsewhere is locked out",
+			s.Secret, describeKeys(passwords)))
 	}
 	for _, name := range keys.Names(func(key consumer.Key) bool { return key.Word }) {
 		s.warn(fmt.Sprintf("key %q of secret/%s has a word that equals the username, and that word is left unchanged", name, s.Secret))

@@ -87,11 +87,45 @@ func TestSecretWithoutTheStandardKeys(t *testing.T) {
 		require.NoError(t, n.run(t.Context(), scheduled("orders")))
 		assert.NotContains(t, n.output, "none of its pods has the old login")
 	})
+	inNewNamespace(t, "another login, before the first mint", func(t *testing.T, n *namespace) {
+		for name := range n.accounts {
+			n.accounts[name] = account{revision: 1, origin: v1alpha1.OriginNotIssued, at: time.Now()}
+		}
+		n.replaceSecret("SMTP_PASSWORD", "mail")
+		require.NoError(t, n.run(t.Context(), scheduled("orders", manual)))
+		assert.Contains(t, n.output, "Warning: secret/orders-db lacks the key username or password")
+		assert.Equal(t, "mail", n.value("SMTP_PASSWORD"))
+	})
 	inNewNamespace(t, "another login that nothing reads", func(t *testing.T, n *namespace) {
 		n.replaceSecret("SMTP_PASSWORD", "mail")
 		n.deploy("orders", deployment{secret: "orders-db", key: "uri"})
 		require.NoError(t, n.run(t.Context(), scheduled("orders")))
 		assert.Contains(t, n.output, "Warning: secret/orders-db lacks the key username or password")
+	})
+}
+
+func TestUsernameFromAConfigMap(t *testing.T) {
+	const warning = `the password in the key "DB_PASSWORD", but the username only in the key "username"`
+	deploy := func(n *namespace, configMap string, moreKeys ...string) {
+		password := n.currentPassword("orders.green")
+		n.replaceSecret(append(moreKeys, "username", "green", "password", password, "DB_PASSWORD", password)...)
+		n.deploy("orders", deployment{secret: "orders-db", configMap: configMap})
+	}
+	inNewNamespace(t, "one of the usernames", func(t *testing.T, n *namespace) {
+		deploy(n, "green")
+		n.requireRefusal(scheduled("orders"), "reads the password but not the username")
+	})
+	for _, configMap := range []string{"other", "forbidden"} {
+		inNewNamespace(t, configMap, func(t *testing.T, n *namespace) {
+			deploy(n, configMap)
+			require.NoError(t, n.run(t.Context(), scheduled("orders")))
+			assert.Contains(t, n.output, warning)
+		})
+	}
+	inNewNamespace(t, "the Secret has that variable too", func(t *testing.T, n *namespace) {
+		deploy(n, "green", "DB_USER", "green")
+		require.NoError(t, n.run(t.Context(), scheduled("orders")))
+		assert.NotContains(t, n.output, warning)
 	})
 }
 

@@ -53,6 +53,7 @@ type deployment struct {
 	annotations map[string]string
 	throughAPI  bool   // its spec has no reference
 	fixedUser   string // the value of its variable PGUSER
+	configMap   string // a source of variables; see serveConfigMap
 }
 
 type runningPod struct {
@@ -138,6 +139,9 @@ func (d deployment) template() corev1.PodTemplateSpec {
 	if d.throughAPI {
 		c = corev1.Container{}
 	}
+	if d.configMap != "" {
+		c.EnvFrom = append(c.EnvFrom, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: d.configMap}}})
+	}
 	if d.fixedUser != "" {
 		c.Env = append(c.Env, corev1.EnvVar{Name: "PGUSER", Value: d.fixedUser})
 	}
@@ -195,6 +199,7 @@ func (n *namespace) RoundTrip(r *http.Request) (*http.Response, error) {
 	writes := r.Method != http.MethodGet && !r.URL.Query().Has("dryRun")
 	body := map[string]func(*http.Request, string, bool) any{
 		"secrets": n.serveSecret, "pods": n.servePods, "deployments": n.serveDeployment, "credentials": n.serveCredential,
+		"configmaps": serveConfigMap,
 	}[resource](r, name, writes)
 	response := httptest.NewRecorder()
 	response.Header().Set("Content-Type", "application/json")
@@ -226,6 +231,14 @@ func (n *namespace) serveSecret(r *http.Request, name string, writes bool) any {
 	}
 	n.edit(sent.Name, func(s *corev1.Secret) { *s = sent })
 	return n.secrets[sent.Name]
+}
+
+// serveConfigMap returns the name of a ConfigMap as its value of DB_USER.
+func serveConfigMap(_ *http.Request, name string, _ bool) any {
+	if name == "forbidden" {
+		return http.StatusForbidden
+	}
+	return corev1.ConfigMap{Data: map[string]string{"DB_USER": name}}
 }
 
 func (n *namespace) servePods(r *http.Request, _ string, _ bool) any {

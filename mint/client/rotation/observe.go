@@ -37,6 +37,7 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 		return nil, err
 	}
 	seen.layout = s.layoutOf(seen.secret, &seen.Target.Record)
+	seen.layout.readConfigMap = func(name string) map[string]string { return s.configMapData(ctx, name) }
 	for i := range seen.credentials {
 		if seen.credentials[i], err = s.readLogin(ctx, i); err != nil {
 			return nil, err

@@ -40,7 +40,10 @@ type switcher struct {
 	credentials *client.Client
 	secrets     corev1client.SecretInterface
 	pods        corev1client.PodInterface
+	configMaps  corev1client.ConfigMapInterface
 	objects     dynamic.Interface
+
+	configMapsRead map[string]map[string]string // their data, by name
 
 	run       planner.Run
 	plaintext string              // of run.Minted
@@ -88,6 +91,7 @@ func newSwitcher(ctx context.Context, config *rest.Config, o Options) (*switcher
 		return nil, err
 	}
 	s := &switcher{Options: o, secrets: core.Secrets(o.targetNamespace()), pods: core.Pods(o.targetNamespace()), reported: map[string]bool{}, known: map[passwordKey]string{}}
+	s.configMaps, s.configMapsRead = core.ConfigMaps(o.targetNamespace()), map[string]map[string]string{}
 	s.verdicts = map[consumer.Login]verdict{}
 	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
 		Secret: o.Secret, Ref: target, Namespace: o.Namespace, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
