@@ -50,7 +50,7 @@ func (l *Loop) fold(ctx context.Context, a Account, secret *corev1.Secret, messa
 		}
 	}
 	l.metrics.folds.Inc()
-	folded, writes := Fold(a, l.withoutContested(a, events, fresh), l.own), a.directWrites(events, l.own)
+	folded, writes := l.nextHistory(a, events, fresh), a.directWrites(events, l.own)
 	if a.atStart {
 		if a.lacksEvidenceOfAWriter(events) {
 			return nil

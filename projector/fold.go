@@ -10,6 +10,8 @@
 // the replay of its own gap. It is never attributed if the ledger has another sender (match.IsRefuted). Loop applies
 // both rules by withholding those events from Fold, so verify accepts a history with or without them.
 //
+// After the evidence was lost, events return in any order. Loop withholds those that would weaken an entry (returning.go).
+//
 // A direct write names a user only if there is one candidate, because the last writer of a Secret need not have set the
 // password. The events of direct writes are copied to a second key of the evidence bucket, because 0.3.0 removes them from
 // the first.
@@ -47,7 +49,8 @@ type Account struct {
 	// Gaps are where parts of the audit log are missing.
 	Gaps []gap.Gap
 
-	atStart bool // no event or request for a repair has caused this fold
+	atStart  bool // no event or request for a repair has caused this fold
+	isRepair bool // the history on the Secret may be forged, so the evidence replaces it even where that says less
 }
 
 // Fold joins the account's ledger with events, those kept as evidence and new ones together, in any order and any

@@ -257,7 +257,10 @@ func (l *Loop) Refold(ctx context.Context, namespace, credential string) error {
 	if !t.possible() {
 		return nil
 	}
-	err := l.project(ctx, t, nil)
+	err := l.withAccount(ctx, t, func(a Account, secret *corev1.Secret) error {
+		a.isRepair = true
+		return l.foldWithParked(ctx, a, secret, nil)
+	})
 	if unreadable(err) { // the grant is deleted with the Secret
 		return nil
 	}

@@ -50,13 +50,13 @@ func mintedBy(committed event.Event) Account {
 
 // foldOneByOne passes each event through the stored evidence, and returns the history after each. Nothing is still running.
 func foldOneByOne(t *testing.T, a Account, events ...event.Event) (versions []history.History) {
-	loop := &Loop{clock: clock.RealClock{}, intents: &queue{}, unanswered: &queue{}}
+	loop := &Loop{own: own, clock: clock.RealClock{}, intents: &queue{}, unanswered: &queue{}}
 	var kept []event.Event
 	for _, e := range events {
 		var err error
 		kept, err = decode(encode(a.evidence(a.readable(append(kept, e)), own)))
 		require.NoError(t, err)
-		a.Before = Fold(a, loop.withoutContested(a, kept, nil), own)
+		a.Before = loop.nextHistory(a, kept, nil)
 		versions = append(versions, a.Before)
 	}
 	return versions
