@@ -366,9 +366,9 @@ func TestProjectorBehind(t *testing.T) {
 			w.archive(events)
 			w.mint(12) // reaches neither the history, whose oldest entry it displaces, nor the archive
 		}},
-		{"the newest entry was erased", "Tampered account:differs", func(w *world) { w.archive(w.projectedMint(0), w.mint(1), write(2, projectorUser)) }},
-		{"a writer was erased", "Tampered account:differs", func(w *world) { w.archive(w.projectedMint(0), w.writeDirectly(1), write(2, projectorUser)) }},
-		{"an older entry was erased", "Tampered account:differs", func(w *world) { w.archive(w.mint(0), w.projectedMint(1), w.mint(2)) }},
+		{"the newest entry was erased", "Inconclusive account:HistoryBehind!", func(w *world) { w.archive(w.projectedMint(0), w.mint(1), write(2, projectorUser)) }},
+		{"a writer was erased", "Inconclusive account:HistoryBehind!", func(w *world) { w.archive(w.projectedMint(0), w.writeDirectly(1), write(2, projectorUser)) }},
+		{"an older entry was erased", "Inconclusive account:HistoryBehind!", func(w *world) { w.archive(w.mint(0), w.projectedMint(1), w.mint(2)) }},
 		{"an older entry was forged", "Tampered account:differs", func(w *world) {
 			w.archive(w.projectedMint(0), w.mint(1))
 			w.shown.Entries[0].ImpersonatedBy = "ivan"
@@ -416,10 +416,10 @@ func TestContestedEntryWithoutAName(t *testing.T) {
 	}
 	checkCauses(t, []causeCase{
 		{"it timed out", "Inconclusive account:ProjectorBehind", withReception(504, "ivan", time.Millisecond)},
-		{"it succeeded", "Tampered account:differs", withReception(201, "ivan", time.Millisecond)},
-		{"no other user sent its audit ID", "Tampered account:differs", withReception(504, "jane", time.Millisecond)},
-		{"another user sent its audit ID too late to have made the change", "Tampered account:differs", withReception(504, "ivan", time.Minute)},
-		{"the other request ended before the projector's last write", "Tampered account:differs", withSuccessOfRoot(time.Second, false)},
+		{"it succeeded", "Inconclusive account:HistoryBehind!", withReception(201, "ivan", time.Millisecond)},
+		{"no other user sent its audit ID", "Inconclusive account:HistoryBehind!", withReception(504, "jane", time.Millisecond)},
+		{"another user sent its audit ID too late to have made the change", "Inconclusive account:HistoryBehind!", withReception(504, "ivan", time.Minute)},
+		{"the other request ended before the projector's last write", "Inconclusive account:HistoryBehind!", withSuccessOfRoot(time.Second, false)},
 		{"the other request ended after the projector's last write", "Inconclusive account:ProjectorBehind", withSuccessOfRoot(2*time.Hour, false)},
 		{"the other request ended in a gap of the projector", "Inconclusive account:ProjectorBehind open", withSuccessOfRoot(time.Second, true)},
 	})
@@ -438,7 +438,7 @@ func TestHistoryWithoutItsConflict(t *testing.T) {
 	}
 	checkCauses(t, []causeCase{
 		{"the projector has just written it", "Inconclusive account:Pending", written(time.Second, "jane")},
-		{"it has stayed so", "Tampered account:differs", written(5*time.Minute, "jane")},
+		{"it has stayed so", "Inconclusive account:HistoryBehind!", written(5*time.Minute, "jane")},
 		{"it has just got another name", "Tampered account:differs", written(time.Second, "ivan")},
 	})
 }

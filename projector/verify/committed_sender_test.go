@@ -26,7 +26,7 @@ func TestCommittedSender(t *testing.T) {
 			w.archive(rival, w.projectedMint(2), unrelated(4))
 			addUnsigned(w, auditlog.Commit(rival[1], time.Millisecond))
 		}},
-		{"in an unsigned row does not clear a forged ledger", "Tampered Unsigned account:differs", func(w *world) {
+		{"in an unsigned row does not clear a forged ledger", "Inconclusive Unsigned account:HistoryBehind!", func(w *world) {
 			mint := w.mint(0)
 			mint[2].ResponseStatus = &event.ResponseStatus{Code: 504}
 			w.archive(mint, w.projectedMint(2), unrelated(4))

@@ -36,6 +36,7 @@ const (
 	ReasonAcceptedGap     archive.Reason = "AcceptedGap"
 	ReasonMissingChange   archive.Reason = "MissingChange"
 	ReasonProjectorBehind archive.Reason = "ProjectorBehind"
+	ReasonHistoryBehind   archive.Reason = "HistoryBehind"
 )
 
 var messages = map[archive.Reason]string{
@@ -48,11 +49,13 @@ var messages = map[archive.Reason]string{
 	ReasonAcceptedGap:      "its changes fall into an accepted gap",
 	ReasonMissingChange:    "its ledger has a change that VictoriaLogs lacks",
 	ReasonProjectorBehind:  "the projector has not written its latest changes to the history: run mintlog doctor",
+	ReasonHistoryBehind:    "its history says less than VictoriaLogs: run mintlog replay for the time of its changes, then mintlog verify --repair",
 }
 
 // precedence orders the reasons that can apply to one account. The report gives the last one that does.
 var precedence = []archive.Reason{
-	"", ReasonAcceptedGap, archive.ReasonExpired, ReasonRestored, archive.ReasonPending, ReasonGap, ReasonProjectorBehind, archive.ReasonUnsigned, ReasonMissingChange,
+	"", ReasonAcceptedGap, archive.ReasonExpired, ReasonRestored, archive.ReasonPending, ReasonGap, ReasonProjectorBehind, archive.ReasonUnsigned,
+	ReasonHistoryBehind, ReasonMissingChange,
 }
 
 // compare adds the outcome for one account to the report.
@@ -93,6 +96,8 @@ type comparison struct {
 	all     []event.Event // signed or not
 	// undecided are the entries that are left out of the comparison.
 	undecided []ledger.Entry
+	// mayBeBehind accepts each part of the history that follows from some of the events.
+	mayBeBehind bool
 
 	outcome Unverified
 	losses  []gap.Gap
@@ -118,12 +123,10 @@ func (c *comparison) judge() *projector.Rewritten {
 	if slices.ContainsFunc(c.shown.Entries, c.ledgerRefutes) {
 		return different
 	}
-	cause := c.explain(c.events)
-	if cause == "" && len(c.unsigned) > 0 && c.explain(c.all) != "" {
-		cause = archive.ReasonUnsigned
-	}
-	if cause == "" {
-		cause = c.explainByLostRequests()
+	cause := c.findCause()
+	if cause == "" && c.isBehind(different) {
+		cause = ReasonHistoryBehind
+		c.outcome.Fatal = c.withheld(different.Rebuilt)
 	}
 	switch cause {
 	case "":
@@ -137,6 +140,17 @@ func (c *comparison) judge() *projector.Rewritten {
 		c.reportLacking(c.lacking(c.all), c.options.start, false)
 	}
 	return nil
+}
+
+// findCause returns the honest cause for which the history differs from the archive, or "" if none is recorded.
+func (c *comparison) findCause() archive.Reason {
+	if cause := c.explain(c.events); cause != "" {
+		return cause
+	}
+	if len(c.unsigned) > 0 && c.explain(c.all) != "" {
+		return archive.ReasonUnsigned
+	}
+	return c.explainByLostRequests()
 }
 
 // ledgerRefutes reports whether a history entry names another user than the ledger's digest. No delay or gap explains
@@ -160,9 +174,13 @@ func (c *comparison) rebuild(events []event.Event, since time.Time) *projector.R
 		return nil
 	}
 	different := differences[0]
+	if c.mayBeBehind {
+		different.Rebuilt = c.rolledBack(different.Shown, different.Rebuilt, events)
+	}
 	different.Shown, different.Rebuilt = c.withoutUndecided(different.Shown), c.withoutUndecided(different.Rebuilt)
-	differsOnlyInUndecided := len(c.undecided) > 0 && different.Shown.Encode() == different.Rebuilt.Encode()
-	if differsOnlyInUndecided || reworded(different) {
+	isAdjusted := len(c.undecided) > 0 || c.mayBeBehind
+	agreesOnceAdjusted := isAdjusted && different.Shown.Encode() == different.Rebuilt.Encode()
+	if agreesOnceAdjusted || reworded(different) {
 		return nil
 	}
 	return &different

@@ -13,7 +13,7 @@ import (
 // explainByLostRequests explains a history with entries of whose requests the archive may have lost only some. The
 // ones that are left can produce another entry, so the comparison is repeated without those entries.
 func (c *comparison) explainByLostRequests() archive.Reason {
-	rest := comparison{account: c.account, options: c.options, ledger: c.ledger}
+	rest := comparison{account: c.account, options: c.options, ledger: c.ledger, mayBeBehind: c.mayBeBehind}
 	for _, entry := range c.ledger.Entries {
 		loss, mayBeLost := c.options.archiveCoverage.Explain(entry.At.Add(-settling), entry.At.Add(settling))
 		if mayBeLost && !c.isDecided(entry) {

@@ -124,10 +124,10 @@ func TestPartlyLostRequests(t *testing.T) {
 		}, "Tampered account:differs"},
 		"explain no erased writer": {func(w *world) []event.Event {
 			return slices.Concat(w.writeDirectly(3), write(4, projectorUser))
-		}, "Tampered account:differs"},
+		}, "Inconclusive account:HistoryBehind!"},
 		"explain no erased finding outside them": {func(*world) []event.Event {
 			return slices.Concat([]event.Event{auditlog.Mint(hoursLater(3), 700)}, write(4, projectorUser))
-		}, "Tampered account:differs"},
+		}, "Inconclusive account:HistoryBehind!"},
 		"do not hide that the projector is behind": {func(w *world) []event.Event { return w.mint(3) }, "Inconclusive account:ProjectorBehind"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestPartlyLostRequests(t *testing.T) {
 		"explain a conflict":                   {0, func(*history.History) {}, "Inconclusive account:AcceptedGap"},
 		"explain no conflict at another time":  {1, func(*history.History) {}, "Tampered account:differs"},
 		"explain no other name":                {0, func(h *history.History) { h.Entries[1].By = "ivan" }, "Tampered account:differs"},
-		"explain no erased entry":              {0, func(h *history.History) { h.Entries, h.Findings = h.Entries[:1], nil }, "Tampered account:differs"},
+		"explain no erased entry":              {0, func(h *history.History) { h.Entries, h.Findings = h.Entries[:1], nil }, "Inconclusive account:HistoryBehind!"},
 		"explain no impersonator outside them": {0, func(h *history.History) { h.Entries[0].ImpersonatedBy = "root" }, "Tampered account:differs"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -45,9 +45,9 @@ func TestRefutedRequest(t *testing.T) {
 		{"unnamed beside a commit that timed out", "Intact", func(w *world) {
 			arrange(w, func(commit, _ event.Event) []event.Event { return []event.Event{auditlog.With(commit, timedOut)} })
 		}},
-		{"unnamed beside the real request", "Tampered account:differs", func(w *world) { arrange(w, both) }},
-		{"unnamed with a forged sender", "Tampered account:differs", func(w *world) { arrange(w, both); w.book.Entries[1].Sender = "forged" }},
-		{"unnamed without a sender in the ledger", "Tampered account:differs", func(w *world) { arrange(w, nothing); w.book.Entries[1].Sender = "" }},
+		{"unnamed beside the real request", "Inconclusive account:HistoryBehind!", func(w *world) { arrange(w, both) }},
+		{"unnamed with a forged sender", "Inconclusive account:HistoryBehind!", func(w *world) { arrange(w, both); w.book.Entries[1].Sender = "forged" }},
+		{"unnamed without a sender in the ledger", "Inconclusive account:HistoryBehind!", func(w *world) { arrange(w, nothing); w.book.Entries[1].Sender = "" }},
 		{"named by an earlier release", "Intact", func(w *world) { arrange(w, onlyCommit); name(w, "") }},
 		{"named with an invented impersonator", "Tampered account:differs", func(w *world) { arrange(w, onlyCommit); name(w, "ivan") }},
 	})

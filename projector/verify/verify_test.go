@@ -79,7 +79,7 @@ func TestHistoriesAreTamperedOnlyWithoutAnHonestCause(t *testing.T) {
 	add("replayed", "", 60, shipped)
 	add("not-replayed", archive.ReasonUnsigned, 60, shipped, erased)
 	add("forged", "tampered", 60, archived, forged)
-	add("erased", "tampered", 60, archived, erased, projected)
+	add("erased", ReasonHistoryBehind, 60, archived, erased, projected)
 	add("never-logged", ReasonMissingChange, 60)
 	add("restored", ReasonRestored, 60, archived, restored)
 	add("restored-and-forged", "tampered", 60, archived, restored, forged)

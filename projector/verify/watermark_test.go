@@ -129,7 +129,7 @@ func TestErasureBeforeTheEnd(t *testing.T) {
 			events = append(events, auditlog.Write(events[len(events)-1], time.Second, projectorUser, "patch"))
 			newest := history.Entry{ID: w.book.Newest().ID, Revision: w.book.Newest().Revision, By: "jane", Response: history.Success}
 			w.shown.Entries = slices.Insert(w.shown.Entries, 0, newest)
-			assert.Equal(t, "Tampered account:differs", w.compareUntil(now.Add(-10*time.Second), now, events))
+			assert.Equal(t, "Inconclusive account:HistoryBehind!", w.compareUntil(now.Add(-10*time.Second), now, events))
 			assert.Equal(t, "Inconclusive account:Pending", w.compareUntil(now.Add(-110*time.Second), now, events))
 		})
 	}
@@ -143,7 +143,7 @@ func TestWriterBeforeTheEnd(t *testing.T) {
 	}{
 		"shown, with a later write":  {[]string{"root"}, true, "Intact"},
 		"erased, with a later write": {nil, true, "Inconclusive account:Pending"},
-		"erased":                     {nil, false, "Tampered account:differs"},
+		"erased":                     {nil, false, "Inconclusive account:HistoryBehind!"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, now := newWorld(t), hoursLater(12)

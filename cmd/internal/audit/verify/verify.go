@@ -65,7 +65,7 @@ func Repairable(report *historyverify.Report) (accounts []string) {
 		accounts = append(accounts, h.Namespace+"/"+h.Credential)
 	}
 	for _, u := range report.Unverified {
-		if u.Reason == historyverify.ReasonProjectorBehind {
+		if u.Reason == historyverify.ReasonProjectorBehind || u.Reason == historyverify.ReasonHistoryBehind {
 			accounts = append(accounts, u.Namespace+"/"+u.Credential)
 		}
 	}
