@@ -57,7 +57,7 @@ func Periods(runs []Run) []Run { return slices.DeleteFunc(JoinRuns(runs), Run.is
 // Bounds of a ProbeRecord.
 const (
 	maxPeriods = 512
-	// maxFragments lasts for two days while one kube-apiserver's log is not read.
+	// maxFragments lasts for at least 25 hours while one kube-apiserver's log is not read.
 	maxFragments = 6000
 	// fragmentAge is how long after the end of a hole its fragments wait for the missing probes.
 	fragmentAge = 7 * day

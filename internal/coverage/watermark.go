@@ -16,26 +16,35 @@ type Watermarks struct {
 	// ReadFrom is the time before which runs may not have been read, so that holes which end earlier mean nothing.
 	ReadFrom time.Time
 
-	periods []Run // by number
+	periods []Run // in the order in which their probes were sent
 }
 
 // NewWatermarks returns the watermarks of some runs. Probes are required from the first of them.
 func NewWatermarks(runs []Run, readFrom time.Time) Watermarks {
-	w := Watermarks{ReadFrom: readFrom, periods: Periods(runs)}
+	w := Watermarks{ReadFrom: readFrom, periods: inSendingOrder(Periods(runs))}
 	if len(w.periods) > 0 {
-		w.RequiredFrom = slices.MinFunc(w.periods, byStart).From
+		w.RequiredFrom = w.periods[0].From
 	}
 	return w
 }
 
-func byStart(a, b Run) int { return a.From.Compare(b.From) }
+// inSendingOrder sorts periods that are ordered by number. A series is placed by its last probe, because both its name and its
+// first probe come from one reading of a clock, which nothing corrects.
+func inSendingOrder(periods []Run) []Run {
+	ends := map[int64]time.Time{}
+	for _, r := range periods {
+		ends[r.Series] = r.Until
+	}
+	slices.SortStableFunc(periods, func(a, b Run) int { return ends[a.Series].Compare(ends[b.Series]) })
+	return periods
+}
 
 // start returns the time from which a missing probe is a hole. It is zero if there is none.
 func (w Watermarks) start() time.Time {
 	if len(w.periods) == 0 {
 		return w.RequiredFrom
 	}
-	oldest := slices.MinFunc(w.periods, byStart)
+	oldest := w.periods[0]
 	hasFirstProbe := oldest.First == 1 && oldest.Series <= w.RequiredFrom.Unix() // none was sent before it
 	if hasFirstProbe || w.RequiredFrom.IsZero() {
 		return oldest.From
@@ -53,32 +62,33 @@ func (w Watermarks) End() (end time.Time) {
 
 // Holes returns the periods that probes should cover and do not, oldest first. The last one has no end.
 func (w Watermarks) Holes() (holes []Span) {
-	reached := w.start()
-	for _, r := range slices.SortedFunc(slices.Values(w.periods), byStart) {
-		if reached.Before(r.From) {
-			holes = append(holes, holeSpan(reached, r.From))
-		}
-		reached = later(reached, r.Until)
+	if len(w.periods) > 0 && w.start().Before(w.periods[0].From) {
+		holes = append(holes, holeSpan(w.start(), w.periods[0].From))
 	}
-	holes = slices.DeleteFunc(append(holes, w.holesInClockSteps()...), func(hole Span) bool { return !hole.Until.After(w.ReadFrom) })
+	for i := 1; i < len(w.periods); i++ {
+		holes = append(holes, holeBetween(w.periods[i-1], w.periods[i]))
+	}
+	holes = slices.DeleteFunc(holes, func(hole Span) bool { return !hole.Until.After(w.ReadFrom) })
 	slices.SortFunc(holes, func(a, b Span) int { return a.From.Compare(b.From) })
 	if w.RequiredFrom.IsZero() {
 		return holes
 	}
-	return append(holes, holeSpan(reached, time.Time{}))
+	return append(holes, holeSpan(later(w.start(), w.End()), time.Time{}))
 }
 
-// holesInClockSteps returns the holes of probes that are missing between two periods whose times overlap. Either time can
-// be the wrong one, so the hole extends from both for as long as sending those probes can have taken.
-func (w Watermarks) holesInClockSteps() (holes []Span) {
-	for i := 1; i < len(w.periods); i++ {
-		before, after := w.periods[i-1], w.periods[i]
-		if before.Series == after.Series && !before.Until.Before(after.From) {
-			length := time.Duration(after.First-before.Last) * longestInterval
-			holes = append(holes, holeSpan(after.From.Add(-length), before.Until.Add(length)))
-		}
+// holeBetween returns the hole between two consecutive periods. Their numbers show that there is one, so a wrong clock can
+// only misplace it.
+func holeBetween(before, after Run) Span {
+	switch {
+	case before.Until.Before(after.From):
+		return holeSpan(before.Until, after.From)
+	case before.Series != after.Series: // it lasted at least until the new counter was created
+		created := earlier(time.Unix(after.Series, 0).UTC(), after.Until)
+		return holeSpan(earlier(before.Until, after.Until), later(before.Until, created))
 	}
-	return holes
+	// Either time can be the wrong one, so the hole extends from both for as long as sending its probes can have taken.
+	length := time.Duration(after.First-before.Last) * longestInterval
+	return holeSpan(after.From.Add(-length), before.Until.Add(length))
 }
 
 func holeSpan(from, until time.Time) Span {

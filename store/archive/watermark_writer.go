@@ -21,7 +21,7 @@ const (
 	watermarkPoll = 250 * time.Millisecond
 	// reviewInterval is how often all periods are compared with VictoriaLogs, which a restore may have set back.
 	reviewInterval = 10 * time.Minute
-	// maxClockLead is how far a probe can cover time beyond its arrival in the stream.
+	// maxClockLead is how far a probe's time can lie beyond its arrival in the stream.
 	maxClockLead = time.Minute
 )
 
@@ -109,8 +109,7 @@ func (w *watermarker) advance(ctx context.Context) error {
 	for _, m := range w.held {
 		_ = m.InProgress() // without it the probe comes twice
 		probe, _ := coverage.ProbeOf(&m.Event)
-		run := probe.Run(rowTime(&m.Event))
-		run.Until = earliest(run.Until, m.Stored.Add(maxClockLead).UTC().Truncate(time.Microsecond))
+		run := probe.Run(earliest(rowTime(&m.Event), m.Stored.Add(maxClockLead).UTC().Truncate(time.Microsecond)))
 		arrivals, from = append(arrivals, run), earliest(from, rowTime(&m.Event).Add(-watermarkLead))
 	}
 	if _, err := w.awaitEarlierEvents(ctx); err != nil {
