@@ -48,7 +48,7 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 	second := now.UTC().Truncate(time.Second)
 	if state.CopiedFrom.IsZero() { // from now on, readers take a count of 0 for a missing permission
 		state.CopiedFrom = second
-		p.recordServers(ctx, state)
+		_, _ = p.recordServers(ctx, state) // each round repeats it, and reports a failure
 	}
 	if state.Series == 0 { // the series is stored before it is used, so that replicas agree on it
 		state.Series, state.Sent, state.Unanswered, state.SentAt = now.Unix(), 0, 0, second
@@ -157,16 +157,26 @@ func (p *Prober) servers(ctx context.Context) (addresses []string, err error) {
 func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	p.recall(state)
 	now := time.Now()
-	return p.sendRound(ctx, state, p.recordServers(ctx, state), now)
+	addresses, err := p.recordServers(ctx, state)
+	if err != nil {
+		return err
+	}
+	return p.sendRound(ctx, state, addresses, now)
 }
 
-// recordServers returns the addresses to probe, and stores their number.
-func (p *Prober) recordServers(ctx context.Context, state *coverage.Probing) []string {
+// recordServers returns the addresses to probe, and stores their number. After an error no round may be sent, because it would
+// vouch for the logs of servers that it leaves out.
+func (p *Prober) recordServers(ctx context.Context, state *coverage.Probing) ([]string, error) {
 	addresses, err := p.servers(ctx)
-	if state.Addresses = max(len(addresses), 1); apierrors.IsForbidden(err) {
+	switch {
+	case apierrors.IsForbidden(err):
 		state.Addresses = 0
+	case err == nil, apierrors.IsNotFound(err):
+		state.Addresses = max(len(addresses), 1)
+	default:
+		return nil, fmt.Errorf("list the kube-apiservers to probe: %w", err)
 	}
-	return addresses
+	return addresses, nil
 }
 
 // recall adds the probes that this process has sent and could not record.

@@ -74,9 +74,11 @@ func TestProbeNumbers(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		if r.Method == http.MethodPatch {
-			sent = append(sent, r.Header.Get("Audit-ID"))
+		if r.Method != http.MethodPatch {
+			w.WriteHeader(http.StatusNotFound)
+			return
 		}
+		sent = append(sent, r.Header.Get("Audit-ID"))
 		w.WriteHeader(http.StatusGatewayTimeout)
 	}))
 	defer server.Close()
