@@ -60,6 +60,7 @@ type follower struct {
 	warnedOfDecision bool
 
 	streamCreated, streamChecked time.Time
+	rereadUntil                  time.Time // of the last line that was read before the stream was replaced
 
 	matched bool      // a pattern matched the path, which is not configured itself
 	grown   time.Time // when something was last read, by the Tailer's clock

@@ -65,6 +65,10 @@ func (f *follower) chunk(from, until int64) []byte {
 func (f *follower) end(until time.Time) {
 	g := losses.Gap(f.source, f.loss.reason, f.loss.from, until, f.loss.bytes, f.tailer.options.Now())
 	f.loss = nil
+	// The first reading recorded this loss, and had its start from a file that has expired since.
+	if g.From.IsZero() && !until.After(f.rereadUntil) {
+		return
+	}
 	if last := len(f.gaps) - 1; last >= 0 && f.gaps[last].From.Equal(g.From) {
 		g.Bytes += f.gaps[last].Bytes
 		f.gaps[last] = f.gaps[last].FoundAgain(g)

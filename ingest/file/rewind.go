@@ -26,6 +26,7 @@ func (f *follower) rewindForNewStream(ctx context.Context) bool {
 	if isReplaced {
 		f.log.Warn("The stream was replaced; reading the audit log again from its oldest file")
 		f.close()
+		f.rereadUntil = f.seen
 		f.last, f.seen, f.read, f.extractor = nil, time.Time{}, map[string]bool{}, f.newExtractor()
 		f.changed.Store(true)
 	}

@@ -50,3 +50,30 @@ func TestReplacedStream(t *testing.T) {
 		})
 	}
 }
+
+func TestGapsOfARereading(t *testing.T) {
+	b := newBench(t)
+	readInto := func(streamCreated time.Time) {
+		b.options.StreamCreated = func(context.Context) (time.Time, error) { return streamCreated, nil }
+		f := b.step()
+		defer f.close()
+		require.NoError(t, f.tailer.checkpoints.save())
+	}
+	b.append(at(minute(0), mintLine("in the file that expires")))
+	oldest := b.rotate()
+	b.append(mintLine("damaged")[:500], "\n", at(minute(1), mintLine("after the damage")))
+	readInto(minute(0))
+	known := b.recorder.recorded()
+	require.Len(t, known, 1)
+	require.NoError(t, os.Remove(oldest))
+
+	t.Run("do not widen a known one", func(t *testing.T) {
+		readInto(minute(5))
+		require.Equal(t, known, b.recorder.recorded())
+	})
+	t.Run("include new damage", func(t *testing.T) {
+		b.append(mintLine("damaged too")[:500], "\n", at(minute(7), mintLine("last")))
+		readInto(minute(5))
+		require.Len(t, b.recorder.recorded(), 2)
+	})
+}

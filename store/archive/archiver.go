@@ -234,6 +234,9 @@ func (a *Archiver) sealAll(ctx context.Context, messages []*stream.Message) erro
 			continue
 		}
 		recorded[id] = true // the same event may have been published twice
+		if bounds.hasExpired(rowTime(&m.Event), time.Now()) {
+			continue // VictoriaLogs would have deleted it by now, so nothing is lost
+		}
 		e, reason := a.entry(id, &m.Event, bounds)
 		if reason != "" {
 			rejected = append(rejected, m)

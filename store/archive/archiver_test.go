@@ -299,7 +299,7 @@ func TestWhatTheArchiveWillNotHaveIsSetAsideAndTheRestProceeds(t *testing.T) {
 	require.NoError(t, s.Publish(t.Context(), list))
 	a, _ := startArchiver(t, ArchiverOptions{Archive: v.archive(), Stream: s})
 	settled(t, s)
-	assert.Equal(t, 2.0, testutil.ToFloat64(a.metrics.setAside.WithLabelValues(reasonRetention)))
+	assert.Equal(t, 1.0, testutil.ToFloat64(a.metrics.setAside.WithLabelValues(reasonRetention)), "an expired event is no loss")
 	assert.Equal(t, 1.0, testutil.ToFloat64(a.metrics.setAside.WithLabelValues(reasonTooLong)))
 	assert.Equal(t, 2, v.rows())
 }

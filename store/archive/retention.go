@@ -22,7 +22,7 @@ func (r retention) takes(t, now time.Time) bool {
 	if t.Before(firstTime) || !t.Before(lastTime) {
 		return false
 	}
-	if r.past > 0 && t.Before(now.Add(-r.past).Truncate(day)) {
+	if r.hasExpired(t, now) {
 		return false
 	}
 	if r.backfill > 0 && t.Before(now.Add(-r.backfill)) {
@@ -89,4 +89,9 @@ func parseAge(s string) time.Duration {
 		s = s[len(term[0]):]
 	}
 	return time.Duration(total)
+}
+
+// hasExpired reports whether VictoriaLogs has deleted the day of a valid time.
+func (r retention) hasExpired(t, now time.Time) bool {
+	return r.past > 0 && !t.Before(firstTime) && t.Before(now.UTC().Add(-r.past).Truncate(oneDay))
 }
