@@ -193,6 +193,37 @@ metadata: {name: mintlog-projector-seals, namespace: mintlog}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-projector-seals}
 subjects: [{kind: ServiceAccount, name: projector, namespace: mintlog}]
 ---
+# Which time the audit log covers, so that the mint server can tell an outage from a change without a request.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: mintlog-mint-seals, namespace: mintlog}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [mintlog-seals]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: mintlog-mint-seals, namespace: mintlog}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mintlog-mint-seals}
+subjects: [{kind: ServiceAccount, name: mint, namespace: mintlog}]
+---
+# The names of the control plane nodes, so that a gap can say whose audit log is missing.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: mintlog-projector-nodes}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: mintlog-projector-nodes}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mintlog-projector-nodes}
+subjects: [{kind: ServiceAccount, name: projector, namespace: mintlog}]
+---
 # The addresses of the kube-apiservers, so that each gets a probe.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

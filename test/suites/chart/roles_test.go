@@ -48,6 +48,8 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 
 	f("mintlog-named", append([]rbacv1.PolicyRule{rule("mintlog.github.io", "accountsets", "serve")}, rights.ClusterRoles["mintlog-mint"].Rules[2:]...)...)
 
+	f("mintlog-projector-nodes", rule("", "nodes", "list"))
+
 	inOwn := map[string][]rbacv1.PolicyRule{}
 	for _, role := range rights.Roles {
 		namespace := sandbox.Namespace
@@ -66,6 +68,7 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 	require.Equal(t, map[string][]rbacv1.PolicyRule{
 		"mintlog-projector-seals":      {seals, named(rule("", "secrets", "patch"), "mintlog-probe.account")},
 		"mintlog-projector-apiservers": {named(rule("discovery.k8s.io", "endpointslices", "get"), "kubernetes")},
+		"mintlog-mint-seals":           {named(rule("", "configmaps", "get"), "mintlog-seals")},
 		"mintlog-accounts-records":     {rule("", "configmaps", "create"), kinds},
 		"mintlog-accounts-lease":       {rule("coordination.k8s.io", "leases", "create"), lease},
 		"mintlog-accounts-events":      {rule("", "events", "create patch")}, // on what has no namespace

@@ -107,6 +107,10 @@ topologySpreadConstraints:
 - name: MINTLOG_VICTORIALOGS_USERNAME
   valueFrom: {secretKeyRef: {name: {{ .root.Values.victorialogs.basicAuthSecret }}, key: username}}
 {{- end }}
+{{- if and (has .part (list "ingest" "all")) (eq .root.Values.ingest.source "files") }}
+- name: MINTLOG_NODE_NAME
+  valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+{{- end }}
 {{- range .root.Values.extraEnv }}
 - {{ toJson . }}
 {{- end }}
