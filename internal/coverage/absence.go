@@ -5,7 +5,6 @@ import (
 
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // ShowsAbsence reports whether a request without a commit has failed, or a commit without a request is an intrusion: the
@@ -25,7 +24,7 @@ func AwaitsWatermark(e *event.Event, watermark time.Time, deadline time.Duration
 func counterpartTimes(e *event.Event) (from, until time.Time) {
 	at := e.RequestReceivedTimestamp
 	if e.IsWrite() {
-		return at.Add(-ledger.WriteBudget - ledger.ClockSkew), at.Add(ledger.ClockSkew)
+		return requestTimes(at)
 	}
 	return at.Add(time.Millisecond), at.Add(attribution.CommitAfter)
 }

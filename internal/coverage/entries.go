@@ -30,8 +30,9 @@ func Lacking(entries []Entry, events []event.Event) (lacking []Entry) {
 // Span returns the times at which the request of an entry that the archive lacks can have been received. Until the
 // attribution deadline has passed, the archive is only behind. account is NAMESPACE/CREDENTIAL.
 func (entry *Entry) Span(account string, now time.Time, deadline time.Duration) Span {
+	from, until := requestTimes(entry.At)
 	s := Span{
-		Cause: MissingChange, From: entry.At.Add(-ledger.WriteBudget - ledger.ClockSkew), Until: entry.At.Add(ledger.ClockSkew),
+		Cause: MissingChange, From: from, Until: until,
 		Detail: fmt.Sprintf("the history of %s has a %s (revision %d) that the archive lacks", account, strings.ToLower(string(entry.Operation)), entry.Revision),
 		Remedy: "Run mintlog doctor and mintlog verify.",
 	}

@@ -110,6 +110,10 @@ func (p *Probing) NoteArrivals(runs []Run) {
 
 // WithHoles returns the recorded gaps and those of the overdue holes between the copied periods, the last found first.
 func (p Probing) WithHoles(recorded []gap.Gap, now time.Time) []gap.Gap {
+	return p.withHoles(recorded, now, p.Patience(p.Deadline))
+}
+
+func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Duration) []gap.Gap {
 	if p.CopiedFrom.IsZero() {
 		return recorded
 	}
@@ -120,7 +124,7 @@ func (p Probing) WithHoles(recorded []gap.Gap, now time.Time) []gap.Gap {
 	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
 		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
 	}
-	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Patience: p.Patience(p.Deadline)}.unprobedFrom(time.Time{})
+	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Patience: patience}.unprobedFrom(time.Time{})
 	all := append(holes, recorded...)
 	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
 	return all

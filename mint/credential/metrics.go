@@ -31,6 +31,7 @@ type accountsCollector struct {
 type account struct {
 	origin                 string
 	findings, attributions []string
+	inGaps                 int // of the Unattributed findings
 	changed                time.Time
 	age                    passwordAge
 	findingTypes, user     string
@@ -41,6 +42,8 @@ type account struct {
 var (
 	findingsMetric = prometheus.NewDesc("mintlog_findings",
 		"Findings on the accounts of the enrolled namespaces, by type.", []string{"type"}, nil)
+	inGapsMetric = prometheus.NewDesc("mintlog_unattributed_in_gaps",
+		"Unattributed findings whose operation also has a Gap finding: its user is not known yet.", nil, nil)
 	attributionsMetric = prometheus.NewDesc("mintlog_attributions",
 		"Operations in the histories of the enrolled namespaces, by attribution.", []string{"attribution"}, nil)
 	accountsMetric = prometheus.NewDesc("mintlog_accounts",
@@ -56,6 +59,7 @@ var (
 // Describe sends the metrics that Collect sends.
 func (c *accountsCollector) Describe(descriptions chan<- *prometheus.Desc) {
 	descriptions <- findingsMetric
+	descriptions <- inGapsMetric
 	descriptions <- attributionsMetric
 	descriptions <- accountsMetric
 	descriptions <- lastChangeMetric
@@ -72,6 +76,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 	defer c.mu.Unlock()
 	now, secrets := c.viewer.now(), c.secrets()
 	seen := make(map[*corev1.Secret]account, len(secrets))
+	inGaps := 0
 	for _, secret := range secrets {
 		a, ok := c.seen[secret]
 		if !ok || !now.Before(a.until) {
@@ -83,6 +88,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 		}
 		seen[secret] = a
 		origins[a.origin]++
+		inGaps += a.inGaps
 		for _, f := range a.findings {
 			findings[f]++
 		}
@@ -98,6 +104,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 	}
 	c.seen = seen
 	send(metrics, findingsMetric, findings)
+	metrics <- prometheus.MustNewConstMetric(inGapsMetric, prometheus.GaugeValue, float64(inGaps))
 	send(metrics, attributionsMetric, attributions)
 	send(metrics, accountsMetric, origins)
 }
@@ -107,7 +114,7 @@ func (c *accountsCollector) Collect(metrics chan<- prometheus.Metric) {
 func summarize(view *v1alpha1.Credential, now time.Time, deadline time.Duration) account {
 	a := account{origin: view.Status.Password.Origin, age: ageOf(view), until: now.AddDate(1, 0, 0)}
 	if len(view.Status.Findings) > 0 {
-		a.findingTypes = findingTypes(view)
+		a.findingTypes, a.inGaps = findingTypes(view), countInGaps(view.Status.Findings)
 	}
 	for _, f := range view.Status.Findings {
 		a.findings = append(a.findings, f.Type)

@@ -227,19 +227,8 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 // findings are the projector's, and those that depend on time or on nothing having come.
 func (v viewer) findings(written history.History, newest ledger.Entry, operations []v1alpha1.Operation) []v1alpha1.Finding {
 	var all []v1alpha1.Finding
-	explained := map[int64]bool{} // the log has the operation, and the projector says why that names nobody
-	for _, f := range written.Findings {
-		explained[f.Revision] = explained[f.Revision] ||
-			f.Type == history.FindingSkewed || f.Type == history.FindingMismatch || f.Type == history.FindingConflict
-	}
 	for _, o := range operations {
-		if o.Attribution == string(history.Unattributed) && !explained[o.Revision] {
-			all = append(all, v1alpha1.Finding{
-				Type: string(history.FindingUnattributed), Revision: o.Revision,
-				Message: fmt.Sprintf("no audit event for this %s: the request bypassed kube-apiserver, or the event was lost", strings.ToLower(o.Operation)),
-			})
-			all = append(all, v.inGap(o)...)
-		}
+		all = append(all, v.unnamedFindings(o, written.Findings)...)
 	}
 	for _, f := range written.Findings {
 		if writtenByProjector[f.Type] {
@@ -267,29 +256,6 @@ func withoutForgottenRequests(all []history.Finding, book ledger.Ledger) []histo
 	}
 	slices.Reverse(kept)
 	return kept
-}
-
-// inGap is the finding that the event of an unattributed operation may lie where part of the log is missing. It excuses
-// nobody: the operation stays unattributed.
-func (v viewer) inGap(o v1alpha1.Operation) []v1alpha1.Finding {
-	if v.gaps == nil {
-		return nil
-	}
-	for _, g := range v.gaps.OpenGaps() {
-		if g.Open() && g.Explains(o.At.Time) {
-			return []v1alpha1.Finding{{Type: string(history.FindingGap), Revision: o.Revision, Message: gapMessage(g)}}
-		}
-	}
-	return nil
-}
-
-func gapMessage(g gap.Gap) string {
-	bounds := "until " + g.End().UTC().Format(time.RFC3339)
-	if !g.From.IsZero() {
-		bounds = "from " + g.From.UTC().Format(time.RFC3339) + " " + bounds
-	}
-	return fmt.Sprintf("the audit log %q is missing %s (%s), and the event may be in that gap; \"mintlog replay\" may recover it",
-		g.Source, bounds, g.Reason)
 }
 
 // writtenByProjector are the findings that the history annotation may hold; the others are ours to compute.

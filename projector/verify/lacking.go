@@ -140,5 +140,8 @@ func (c *comparison) checkStoredPassword() {
 	default:
 		c.doubt(ReasonMissingChange)
 		c.outcome.Message = "its password was not set by mintlog, and VictoriaLogs lacks that write: run mintlog doctor, and mint a new password"
+		if slices.ContainsFunc(c.options.proof.holes, func(hole gap.Gap) bool { return hole.End().After(newest.At) }) {
+			c.outcome.Message = "its password was not set by mintlog, and VictoriaLogs lacks that write, which may be in a time without probes"
+		}
 	}
 }

@@ -102,7 +102,7 @@ func describe(c v1alpha1.Credential, now time.Time, width int) string {
 	if len(c.Status.History) == 0 {
 		say("", "Nothing is recorded yet.")
 	} else {
-		b.WriteString(changes(c.Status.History, c.Status.DirectWrites, now, width))
+		b.WriteString(changes(c.Status, now, width))
 	}
 	warn(say, earlier)
 	return b.String()
@@ -150,7 +150,8 @@ func origin(o string) string {
 }
 
 // changes are the history as a table. What a narrow terminal has no room for is left out, and said to be.
-func changes(history []v1alpha1.Operation, writes []v1alpha1.DirectWrite, now time.Time, width int) string {
+func changes(status v1alpha1.CredentialStatus, now time.Time, width int) string {
+	history, writes := status.History, status.DirectWrites
 	g := grid{header: []string{"AGE", "TIME", "WHAT", "WHO", "REVISION", "ID"}}
 	addWrites := func(after time.Time) {
 		for ; len(writes) > 0 && writes[0].At.After(after); writes = writes[1:] {
@@ -161,7 +162,7 @@ func changes(history []v1alpha1.Operation, writes []v1alpha1.DirectWrite, now ti
 	}
 	for _, o := range history {
 		addWrites(o.At.Time)
-		g.rows = append(g.rows, []string{age(now, o.At.Time), exact(o.At.Time), what(o), who(o), fmt.Sprint(o.Revision), printable.Name(o.ID)})
+		g.rows = append(g.rows, []string{age(now, o.At.Time), exact(o.At.Time), what(o), who(o, status.Findings), fmt.Sprint(o.Revision), printable.Name(o.ID)})
 	}
 	addWrites(time.Time{})
 	missing := g.fit(width, "ID", "TIME", "REVISION")
@@ -187,7 +188,10 @@ func what(o v1alpha1.Operation) string {
 }
 
 // who is in angle brackets where there is no name: no name looks like it.
-func who(o v1alpha1.Operation) string {
+func who(o v1alpha1.Operation, findings []v1alpha1.Finding) string {
+	if isInGap(o.Revision, findings) {
+		return "<not known yet>"
+	}
 	switch o.Attribution {
 	case v1alpha1.AttributionPlatform:
 		return "<the platform>"
@@ -204,9 +208,17 @@ func who(o v1alpha1.Operation) string {
 	return printable.Actor(v1alpha1.Short(o.By), v1alpha1.Short(o.ImpersonatedBy))
 }
 
+// isInGap reports whether the server says that the audit log of an operation's time is incomplete.
+func isInGap(revision int64, findings []v1alpha1.Finding) bool {
+	return slices.ContainsFunc(findings, func(f v1alpha1.Finding) bool { return f.Type == "Gap" && f.Revision == revision })
+}
+
 // warn tells of findings in plain words: what was seen, what it means, what to do.
 func warn(say func(indent, format string, args ...any), found []v1alpha1.Finding) {
 	for _, f := range found {
+		if f.Type == "Unattributed" && isInGap(f.Revision, found) { // the Gap finding says why
+			continue
+		}
 		at := ""
 		if f.Revision > 0 {
 			at = fmt.Sprintf(" (revision %d)", f.Revision)
@@ -219,7 +231,7 @@ func warn(say func(indent, format string, args ...any), found []v1alpha1.Finding
 			meaning = printable.Escape(f.Message)
 		}
 		say("", "! %s%s: %s", printable.Name(f.Type), at, meaning)
-		if f.Type == "OutOfBand" || f.Type == "Conflict" { // whose message has names
+		if f.Type == "OutOfBand" || f.Type == "Conflict" || f.Type == "Gap" { // whose message has names or times
 			say("  ", "%s", printable.Escape(f.Message))
 		}
 	}
@@ -238,5 +250,5 @@ var meanings = map[string]string{
 	"NotServed":    "the definition of this application kind is invalid or missing. Until a platform administrator fixes it, you can revoke but not mint.",
 
 	"RotationOverdue": "the scheduled rotation has not replaced this password. Check that its CronJob exists, and read the log of its last Job.",
-	"Gap":             "part of the audit log is missing for this period, which may explain a missing name. A platform administrator can replay it.",
+	"Gap":             "the user is not known yet, because the audit log of that time is incomplete. If this persists, notify a platform administrator.",
 }

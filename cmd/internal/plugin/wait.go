@@ -96,7 +96,7 @@ func (w *waiting) wait(ctx context.Context, c *client, t terminal, name string) 
 	}
 	met := w.until
 	if w.until == "attributed" {
-		met = "by " + who(o)
+		met = "by " + who(o, nil)
 	}
 	_, err = fmt.Fprintf(t.out, "%s: %s, revision %d, %s\n", printable.Name(name), what(o), o.Revision, met)
 	return written(err)

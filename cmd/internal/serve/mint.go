@@ -76,8 +76,8 @@ func mintCommand() *cobra.Command {
 accepts requests only from kube-apiserver's front proxy, and needs a serving
 certificate that the APIService trusts.
 
---nats is optional. It enables --attribution=strict, and Gap findings for
-operations that fall into a missing part of the audit log.`,
+--nats is optional. It enables --attribution=strict, and Gap findings for gaps
+that the projector has not copied to the mintlog-seals ConfigMap yet.`,
 		Example: `  mintlog mint --tls-cert-file tls.crt --tls-private-key-file tls.key`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		gaps := &knownGaps{}
@@ -123,10 +123,11 @@ func (f *mintFlags) parts(p runtime, house *houseFlags, limits *connect.LimitFla
 	if err != nil {
 		return nil, err
 	}
+	recorded := &recordedGaps{fromStream: gaps, now: time.Now}
 	storage := credential.New(credential.Options{
 		Cluster: caches, Limits: limits.Limits, Client: c.Client.CoreV1(), Webhooks: askWebhooks(p, "mint"), Random: rand.Reader, Now: time.Now,
 		AttributionDeadline: f.deadline, OmitLastChangeMetric: !f.lastChangeMetric, MetricsUserNames: f.metricsUserNames,
-		Retention: f.retention, Gaps: gaps, Witness: witness, Log: log, Registerer: p.Registry,
+		Retention: f.retention, Gaps: recorded, Witness: witness, Log: log, Registerer: p.Registry,
 	})
 	s, err := server.New(server.Options{
 		Address:  net.JoinHostPort(f.bindAddress, strconv.Itoa(int(f.port))),
@@ -138,7 +139,10 @@ func (f *mintFlags) parts(p runtime, house *houseFlags, limits *connect.LimitFla
 		return nil, err
 	}
 	log.Info("serving the credentials API", "address", s.Address().String())
-	return []part{house.guard(p, "mint", c, serveFrom(caches, s), policyprobe.AccountSecrets)}, nil
+	return []part{
+		recorded.follow(c.Client.CoreV1().ConfigMaps(house.namespace), log),
+		house.guard(p, "mint", c, serveFrom(caches, s), policyprobe.AccountSecrets),
+	}, nil
 }
 
 // serveFrom serves until ctx is done and the requests in flight are answered, with caches that live as long as that.

@@ -52,7 +52,7 @@ func credentials() *dashboard.DashboardBuilder {
 			healthy(from(1, "red")), now(count(`time() - `+passwords(`,age!="None"`)+overdue), "Overdue"))).
 		WithPanel(number("Age unknown", "Passwords that were migrated or written directly, or whose ledger is unreadable. They may be overdue.", "short", 4,
 			healthy(from(1, "orange")), now(count(passwords(`,age="Unknown"`)), "Age unknown"))).
-		WithPanel(number("Unattributed", "Credentials with an operation that has no request in the audit log. The table names them.", "short", 4,
+		WithPanel(number("Unattributed", "Credentials with an operation that has no request in the audit log. The table names them. With the finding Gap, that log is incomplete and the user is not known yet.", "short", 4,
 			healthy(from(1, "red")), now(count(passwords(`,findings=~".*Unattributed.*"`)), "Unattributed"))).
 		WithPanel(number("Out of band", "Stored passwords that the mint server did not write. The table names them.", "short", 4,
 			healthy(from(1, "red")), now(count(passwords(`,findings=~".*OutOfBand.*"`)), "Out of band"))).

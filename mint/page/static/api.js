@@ -87,8 +87,23 @@ const ask = async (path, body) => (await request(path, body)).answer;
 /** @param {string} namespace */
 const credentials = (namespace) => `${group}/namespaces/${encodeURIComponent(namespace)}/credentials`;
 
+/**
+ * Presents an operation with a Gap finding as pending: the audit log of its time is incomplete, so its user is not known yet.
+ * @param {Credential} credential @returns {Credential}
+ */
+function withGapsPending(credential) {
+  const { history = [], findings = [] } = credential.status;
+  const inGap = new Set(findings.filter((f) => f.type === 'Gap').map((f) => f.revision));
+  const status = {
+    ...credential.status,
+    history: history.map((o) => (inGap.has(o.revision) ? { ...o, attribution: 'Pending' } : o)),
+    findings: findings.filter((f) => f.type !== 'Unattributed' || !inGap.has(f.revision)),
+  };
+  return { ...credential, status };
+}
+
 /** @param {string} namespace @returns {Promise<Credential[]>} */
-export const list = async (namespace) => (await ask(credentials(namespace))).items;
+export const list = async (namespace) => (await ask(credentials(namespace))).items.map(withGapsPending);
 
 /**
  * Requires cluster-wide list permission. The mint server leaves out the namespaces that it cannot read, and warns of each.
@@ -96,11 +111,11 @@ export const list = async (namespace) => (await ask(credentials(namespace))).ite
  */
 export async function listAll() {
   const { answer, warnings } = await request(`${group}/credentials`);
-  return { credentials: answer.items, omitted: [...warnings.matchAll(/namespace (\S+) is not listed/g)].map((match) => match[1]) };
+  return { credentials: answer.items.map(withGapsPending), omitted: [...warnings.matchAll(/namespace (\S+) is not listed/g)].map((match) => match[1]) };
 }
 
 /** @param {string} namespace @param {string} name @returns {Promise<Credential>} */
-export const get = (namespace, name) => ask(`${credentials(namespace)}/${encodeURIComponent(name)}`);
+export const get = (namespace, name) => ask(`${credentials(namespace)}/${encodeURIComponent(name)}`).then(withGapsPending);
 
 /**
  * The AccountSets that are not ready, in one namespace or in all; undefined if they cannot be read.

@@ -133,7 +133,10 @@ async function readEverywhere() {
 function owesName(credential) {
   const history = credential?.status.history ?? [];
   if (history.some((o) => o.id === awaited)) awaited = '';
-  return credential !== undefined && (awaited !== '' || history.some((o) => o.attribution === 'Pending'));
+  const inGap = (credential?.status.findings ?? []).filter((f) => f.type === 'Gap').map((f) => f.revision); // that can last for days
+  const isPending = history.some((o) => o.attribution === 'Pending' && !inGap.includes(o.revision));
+  if (credential === undefined) return false;
+  return awaited !== '' || isPending;
 }
 
 /** Whoever may not be asked about his rights finds out by trying. @param {'mint' | 'revoke'} verb */

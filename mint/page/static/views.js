@@ -128,4 +128,4 @@ const entry = (o, findings) => h('li', { class: o.operation.toLowerCase() },
 const warning = (f) => h('div', { class: 'warning', role: 'note' },
   h('b', {}, title(f)), ' ',
   h('span', {}, meaningOf(f)?.[1] ?? visible(f.message)), ' ',
-  f.type === 'OutOfBand' || f.type === 'Conflict' ? h('small', {}, isolated(visible(f.message))) : null);
+  ['OutOfBand', 'Conflict', 'Gap'].includes(f.type) ? h('small', {}, isolated(visible(f.message))) : null);

@@ -73,7 +73,7 @@ const meanings = {
   BrokenLedger: ['Damaged ledger', 'The ledger of this account is unreadable. Generate a new password or revoke the current one to repair it.'],
   RotationOverdue: ['Rotation overdue', 'The scheduled rotation has not replaced this password. Check the log of its last Job. Generating a password here would lock out its clients.'],
   NotServed: ['Invalid configuration', 'You cannot generate a password until a platform administrator fixes the application\'s definition. You can still revoke.'],
-  Gap: ['Audit log gap', 'Part of the audit log is missing, which may be why a change is unattributed. A platform administrator can replay it from another copy.'],
+  Gap: ['Audit log gap', 'The user is not known yet, because the audit log of that time is incomplete. If this persists, notify a platform administrator.'],
 };
 
 /** @param {import('./api.js').Finding} f @returns {[string, string] | undefined} */

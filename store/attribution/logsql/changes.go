@@ -135,7 +135,7 @@ func described(deadline string) pipeline {
 	return append(p,
 		set("client", "", byPlatform),
 		set("who", attribution.Platform, byPlatform),
-		set("who", attribution.Nobody+": "+attribution.Intrusion, kind(attribution.KindCommit)),
+		set("who", attribution.Nobody+": check with mintlog who", kind(attribution.KindCommit)),
 		set("who", attribution.NotLoggedYet, kind(attribution.KindCommit)+" "+pending),
 	)
 }

@@ -130,7 +130,7 @@ func who(c *attribution.Change) string {
 	case commit && c.Pending:
 		return attribution.NotLoggedYet
 	case commit:
-		return attribution.Nobody + ": " + attribution.Intrusion
+		return attribution.Nobody + ": check with mintlog who"
 	case c.ByPlatform():
 		return attribution.Platform
 	}

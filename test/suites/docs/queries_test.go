@@ -92,7 +92,7 @@ var expected = map[string]struct {
 	},
 	"Changes to one credential": {
 		[]string{"_time", "what", "who"},
-		[]string{"10 new password NOBODY IN THE LOG: treat it as an intrusion", "8 written, not by mintlog mallory", "4 revoked jane", "1 new password jane"},
+		[]string{"10 new password NOBODY IN THE LOG: check with mintlog who", "8 written, not by mintlog mallory", "4 revoked jane", "1 new password jane"},
 	},
 	"Requests by one user": {
 		[]string{"_time", "objectRef.name", "objectRef.subresource"}, []string{"6 " + reader + " mint", "4 " + app + " revoke", "1 " + app + " mint"},

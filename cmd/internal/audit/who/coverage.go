@@ -42,6 +42,9 @@ func (s *Search) requireDirectWrite(ctx context.Context, a *audit.Account) error
 		Cause: coverage.MissingChange, From: newest.At, Remedy: "Run mintlog doctor, and mint a new password.",
 		Detail: fmt.Sprintf("the password of %s/%s was not set by mintlog, and the archive lacks that write", a.Namespace, a.Name),
 	}
+	if _, hasOtherCause := s.coverage.Explain(newest.At, s.Now); hasOtherCause {
+		span.Remedy = "The write may be in another period that is not covered."
+	}
 	if !a.WrittenAt.IsZero() {
 		if _, isReported := s.coverage.Explain(a.WrittenAt, a.WrittenAt); isReported || coverage.InTransit(a.WrittenAt, s.coverage.End) {
 			return nil

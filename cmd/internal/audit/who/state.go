@@ -9,6 +9,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -33,7 +34,7 @@ func (s *Search) currentState(ctx context.Context, namespace string) string {
 	if request != nil && request.Signature != attribution.Signed {
 		request = nil
 	}
-	state, usable := stateOf(a, request, s.Now)
+	state, usable := stateOf(a, request, s.coverage, s.Now)
 	switch {
 	case !usable:
 		state += " Mint a new one:" + s.suggest("mint", namespace)
@@ -45,7 +46,7 @@ func (s *Search) currentState(ctx context.Context, namespace string) string {
 
 // stateOf describes the origin of the current password, and reports whether it can stay in use. request is the
 // newest signed one that set a password, or nil.
-func stateOf(a *audit.Account, request *Row, now time.Time) (state string, usable bool) {
+func stateOf(a *audit.Account, request *Row, covered audit.Coverage, now time.Time) (state string, usable bool) {
 	if a.HasOutOfBandFinding {
 		state = "the current password was not set by mintlog."
 		if n := len(a.Writers); n > 1 {
@@ -59,16 +60,17 @@ func stateOf(a *audit.Account, request *Row, now time.Time) (state string, usabl
 	newest := a.Entries[0]
 	unnamed := newest.Unattributed || newest.Pending
 	logged := request != nil && request.Entry != nil && request.Entry.ID == newest.ID && request.Effect == attribution.EffectDone
+	whyUnknown := whyNotCovered(newest, covered)
 	switch {
 	case newest.Skewed:
 		return "the audit log has the request for the current password, but at another time than the ledger. " +
 			"Compare the clocks of the kube-apiservers and the mint servers; if they agree, mint a new password.", true
+	case newest.Unattributed && !logged && whyUnknown != "":
+		return "the user who made the last change is not known yet, because " + whyUnknown + ". Run mintlog gaps.", true
 	case unnamed && newest.Disputed:
 		return "the audit log and the ledger disagree on who requested the current password.", false
 	case unnamed && logged:
 		return "the history does not name a user for the last " + strings.ToLower(string(newest.Operation)) + " yet. If that persists, run mintlog doctor.", true
-	case unnamed && newest.InGap:
-		return "the request for the current password may be in a gap, so its user is unknown.", false
 	case newest.Unattributed:
 		return "the audit log has no request for the current password.", false
 	case newest.Pending:
@@ -87,4 +89,17 @@ func stateOf(a *audit.Account, request *Row, now time.Time) (state string, usabl
 		return state + " has not reached the application: " + printable.Escape(a.Waiting), true
 	}
 	return state + " is current.", true
+}
+
+// whyNotCovered says why the request of an entry may be missing from the answer, or returns "" if it cannot be.
+func whyNotCovered(entry audit.Entry, covered audit.Coverage) string {
+	for _, span := range covered.Missing {
+		if span.MayHideRequest(entry.At) {
+			return "that time is not covered: " + printable.Escape(span.Detail)
+		}
+	}
+	if entry.InGap || coverage.InTransit(entry.At, covered.End) {
+		return "the audit log of that time has not arrived in full"
+	}
+	return ""
 }

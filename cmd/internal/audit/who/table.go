@@ -28,7 +28,7 @@ func newLine(c *attribution.Change, now time.Time) line {
 	case unrequested && c.Pending:
 		l.who = attribution.NotLoggedYet
 	case unrequested && c.InGap:
-		l.who, l.with = attribution.Nobody, "the request may be missing"
+		l.who, l.with = "not known yet", "the request may be missing"
 	case unrequested:
 		l.who, l.with = attribution.Nobody, attribution.Intrusion
 	case c.ByPlatform():

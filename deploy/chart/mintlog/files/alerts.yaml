@@ -4,12 +4,25 @@ groups:
   - name: mintlog-findings
     rules:
       - alert: MintlogUnattributedOperation
-        expr: max by (cluster, type) (mintlog_findings{type="Unattributed"}) > 0
+        # Operations in a gap do not count. A mint server before 0.7.0 does not say how many there are.
+        expr: >-
+          max by (cluster, type) (
+          mintlog_findings{type="Unattributed"} - ignoring (type) group_left mintlog_unattributed_in_gaps
+          or mintlog_findings{type="Unattributed"}
+          ) > 0
         labels: {severity: critical, service: mintlog}
         annotations:
           summary: 'Password changes without a matching audit event: {{ $value }}'
           description: The change bypassed kube-apiserver, or its audit event was lost. Find the credential with kubectl credentials list -A.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogunattributedoperation
+      - alert: MintlogUserNotKnownYet
+        expr: max by (cluster) (mintlog_unattributed_in_gaps) > 0
+        for: 10m
+        labels: {severity: warning, service: mintlog}
+        annotations:
+          summary: 'Password changes whose user is not known yet: {{ $value }}'
+          description: The audit log of their time is delayed or lost. Run mintlog gaps.
+          runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogusernotknownyet
       - alert: MintlogPasswordOutOfBand
         expr: max by (cluster, type) (mintlog_findings{type="OutOfBand"}) > 0
         labels: {severity: critical, service: mintlog}
