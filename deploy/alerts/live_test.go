@@ -173,6 +173,6 @@ func TestOutagesOfVictoriaLogsAndNATSFireTheirAlerts(t *testing.T) {
 
 	i.Process("nats-server").Kill()
 	i.mint()
-	i.expectFiring("MintlogArchiveBehind", "MintlogIngestLag")
+	i.expectFiring("MintlogArchiveBehind", "MintlogIngestLag", "MintlogStreamUnreachable")
 	i.Process("mintlog").Kill() // a graceful stop would wait for NATS
 }

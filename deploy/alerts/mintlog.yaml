@@ -214,6 +214,15 @@ groups:
           summary: Probes do not get through the audit log to the archive
           description: The time since the last one is not covered, so the archive may lack password changes.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogwatermarkstale
+      - alert: MintlogStreamUnreachable
+        # One projector that gets an answer is enough. A restart or an election is over well before this fires.
+        expr: max by (cluster) (mintlog_stream_reachable) == 0
+        for: 3m
+        labels: {severity: critical, service: mintlog}
+        annotations:
+          summary: The event stream is unreachable
+          description: New password changes get their user names only once it is back. In strict mode, mints and revokes fail.
+          runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogstreamunreachable
       - alert: MintlogStreamNearlyFull
         expr: max by (cluster) (mintlog_stream_events_bytes) / max by (cluster) (mintlog_stream_events_max_bytes) > 0.8
         for: 5m

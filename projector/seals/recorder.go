@@ -37,13 +37,17 @@ type Recorder struct {
 	Prober coverage.Prober // nil: no probes are sent
 
 	unaccepted *prometheus.GaugeVec // without labels, so that it can be absent
+	reachable  prometheus.Gauge
 }
 
-// Register exports the number of gaps that nobody has accepted. Call it before Run.
+// Register exports the number of gaps that nobody has accepted, and whether the stream responds. Call it before Run.
 func (r *Recorder) Register(registerer prometheus.Registerer) {
 	r.unaccepted = promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "mintlog_gaps_unaccepted", Help: "Open audit log gaps that nobody has accepted, including past periods with lost probes; absent while the projector cannot tell.",
 	}, nil)
+	r.reachable = promauto.With(registerer).NewGauge(prometheus.GaugeOpts{
+		Name: "mintlog_stream_reachable", Help: "1 if the stream answered the projector's last read, otherwise 0. Measured every 5 s.",
+	})
 }
 
 // Run reconciles the ConfigMap until ctx is done.
@@ -79,12 +83,17 @@ func (r *Recorder) measure(ctx context.Context, configMap *corev1.ConfigMap) err
 	if r.unaccepted == nil {
 		return nil
 	}
+	gaps, err := r.Stream.Gaps(ctx) // only the leader of a replicated stream answers
+	if err == nil {
+		r.reachable.Set(1)
+	} else {
+		r.reachable.Set(0)
+	}
 	if configMap == nil {
 		r.unaccepted.Reset()
 		return nil
 	}
 	accepted, invalid := coverage.ParseAccepted(configMap.Annotations)
-	gaps, err := r.Stream.Gaps(ctx)
 	record, unreadable := decode(configMap)
 	if err = errors.Join(invalid, err, unreadable); err != nil {
 		r.unaccepted.Reset()
