@@ -64,7 +64,7 @@ func (f *follower) chunk(from, until int64) []byte {
 // end makes a gap of the loss.
 func (f *follower) end(until time.Time) {
 	g := losses.Gap(f.source, f.loss.reason, f.loss.from, until, f.loss.bytes, f.tailer.options.Now())
-	f.loss = nil
+	g.Node, f.loss = f.tailer.options.Node, nil
 	// The first reading recorded this loss, and had its start from a file that has expired since.
 	if g.From.IsZero() && !until.After(f.rereadUntil) {
 		return

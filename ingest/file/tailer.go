@@ -68,6 +68,8 @@ type Options struct {
 	Publisher  ingest.Publisher
 	// Gaps records what is known to be missing of the logs; without it that is counted and logged alone.
 	Gaps ingest.GapRecorder
+	// Node is the node that the logs are on, for their gaps. It may be empty.
+	Node string
 	// StreamCreated identifies the Publisher's stream. If its result changes, the logs are read again. It may be nil.
 	StreamCreated func(context.Context) (time.Time, error)
 

@@ -24,6 +24,7 @@ type Archive struct {
 	Gaps      []gap.Gap // closed ones are ignored
 
 	Watermarks Watermarks
+	Lost       []LostProbes
 	Patience   time.Duration // how long probes may take to arrive; with 0, all time after the newest one is not covered
 }
 
@@ -83,13 +84,24 @@ const behindRemedy = "Try again later; if it persists, run mintlog doctor."
 
 // OfGap returns the times of reception that the requests lost in an open gap can have.
 func OfGap(g gap.Gap) Span {
-	s := Span{Cause: OpenGap, Detail: fmt.Sprintf("an open gap in %q (%s)", g.Source, g.Reason), Remedy: "Run mintlog gaps."}
+	s := Span{Cause: OpenGap, Detail: fmt.Sprintf("an open gap in %q (%s)", g.Source, Reason(g)), Remedy: "Run mintlog gaps."}
 	s.From, s.Until = g.Window()
 	if IsHole(g) { // its bounds are times of reception already
 		s = holeSpan(g.From, g.Until)
+		s.Detail += fromNode(g)
 	}
 	if !g.AcceptedAt.IsZero() {
-		s.Cause, s.Detail, s.Remedy = AcceptedGap, fmt.Sprintf("an accepted gap in %q (%s; accepted: %s)", g.Source, g.Reason, g.AcceptedReason), ""
+		s.Cause, s.Detail, s.Remedy = AcceptedGap, fmt.Sprintf("an accepted gap in %q (%s; accepted: %s)", g.Source, Reason(g), g.AcceptedReason), ""
 	}
 	return s
+}
+
+// Reason says why a gap exists, and whose log it lacks if that is known.
+func Reason(g gap.Gap) string { return g.Reason + fromNode(g) }
+
+func fromNode(g gap.Gap) string {
+	if g.Node == "" {
+		return ""
+	}
+	return ", on node " + g.Node
 }

@@ -80,6 +80,10 @@ type Probing struct {
 	// before CopiedFrom may be absent. A projector before 0.6.0 sets neither field.
 	Periods    []Run     `json:"periods,omitempty"`
 	CopiedFrom time.Time `json:"copiedFrom,omitzero"`
+
+	// Rosters and Lost, oldest first, say whose log a hole lacks. A projector before 0.7.0 removes them.
+	Rosters []Roster     `json:"rosters,omitempty"`
+	Lost    []LostProbes `json:"lost,omitempty"`
 }
 
 // NoteArrivals updates the state from the archiver's record of probes.
@@ -101,6 +105,7 @@ func (p *Probing) NoteArrivals(runs []Run) {
 		p.Periods = p.Periods[surplus:]
 		p.CopiedFrom = p.Periods[0].From
 	}
+	p.noteLostProbes(runs)
 	if hasPassed {
 		marks := NewWatermarks(p.Periods, time.Time{})
 		marks.RequiredFrom = cmp.Or(p.RequiredFrom, marks.RequiredFrom)
@@ -124,7 +129,7 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
 		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
 	}
-	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Patience: patience}.unprobedFrom(time.Time{})
+	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
 	all := append(holes, recorded...)
 	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
 	return all

@@ -140,6 +140,7 @@ func (a Archive) unprobedFrom(start time.Time) (overdue []gap.Gap, watermark tim
 			return overdue, earlier(hole.From, a.Now)
 		}
 		g := gap.Gap{Source: probeSource, Reason: "no probe got through", From: later(hole.From, start), Until: hole.Until, FoundAt: cmp.Or(hole.Until, a.Now.UTC())}
+		g.Node = nodesOfHole(a.Lost, hole)
 		if !isSettled(g, a.Gaps) {
 			overdue = append(overdue, g)
 		}

@@ -126,7 +126,7 @@ func (r *Record) TrustedKeys() []ed25519.PublicKey {
 // Coverage returns what the record and the watermarks from from on say about the archive. It must come before the query for
 // events, because a watermark vouches only for what VictoriaLogs shows after it. A deadline of zero is the default.
 func (r *Record) Coverage(ctx context.Context, archived *archive.Archive, from, now time.Time, deadline time.Duration) (known coverage.Archive, err error) {
-	known = coverage.Archive{Now: now, Installed: r.Created, Gaps: r.Gaps, Patience: r.Probing.Patience(deadline)}
+	known = coverage.Archive{Now: now, Installed: r.Created, Gaps: r.Gaps, Lost: r.Probing.Lost, Patience: r.Probing.Patience(deadline)}
 	if len(r.Keys) == 0 && !r.HasGaps { // the ConfigMap was not read
 		return known, nil
 	}

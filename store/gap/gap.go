@@ -5,6 +5,7 @@ package gap
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -19,6 +20,9 @@ type Gap struct {
 	Source string `json:"source"`
 	// Reason is why nobody has read them, in a few words for people ("rotated file is gone").
 	Reason string `json:"reason"`
+	// Node is the node whose log is missing, or the address of its kube-apiserver. Several are separated by commas. It is
+	// empty if that is not known.
+	Node string `json:"node,omitempty"`
 
 	// From and Until bound it: nothing of the log is missing outside. A zero From means that nothing is known of before;
 	// a zero Until stands for FoundAt.
@@ -82,6 +86,9 @@ func (g Gap) Explains(at time.Time) bool {
 // Covers reports whether nothing of the other gap, of the same source, lies outside this one, and it is open if the
 // other is.
 func (g Gap) Covers(other Gap) bool {
+	if isOfAnotherNode := g.OfLog() && g.Node != "" && joinNodes(g.Node, other.Node) != g.Node; isOfAnotherNode {
+		return false
+	}
 	return g.Source == other.Source && !other.From.Before(g.From) && !other.End().After(g.End()) && (g.Open() || !other.Open())
 }
 
@@ -106,12 +113,28 @@ func (g Gap) Join(other Gap) Gap {
 		g.Until = other.End()
 	}
 	g.Bytes += other.Bytes
+	g.Node = joinNodes(g.Node, other.Node)
 	return g
+}
+
+// joinNodes appends the nodes that the first list lacks. The logs of all nodes have the same path, and so the same source.
+func joinNodes(nodes, others string) string {
+	isComma := func(r rune) bool { return r == ',' }
+	all := strings.FieldsFunc(nodes, isComma)
+	for _, node := range strings.FieldsFunc(others, isComma) {
+		if !slices.Contains(all, node) {
+			all = append(all, node)
+		}
+	}
+	return strings.Join(all, ",")
 }
 
 // FoundAgain is the record of a gap when it is found once more: as it was, if its end is no later; else with the later
 // end, and open, for a replay that closed it knew nothing of that.
 func (g Gap) FoundAgain(again Gap) Gap {
+	if nodes := joinNodes(g.Node, again.Node); g.Node != "" && nodes != g.Node {
+		g.Node, g.ClosedAt = nodes, time.Time{}
+	}
 	if !again.End().After(g.End()) {
 		return g
 	}
@@ -135,7 +158,7 @@ func (g Gap) Kept() (Gap, error) {
 		return g, fmt.Errorf("%w: %d bytes", ErrInvalid, g.Bytes)
 	}
 	g.AcceptedAt, g.AcceptedReason = time.Time{}, "" // whoever can record a gap must not be able to accept it
-	g.Source, g.Reason = cut(g.Source, maxSource), cut(g.Reason, maxReason)
+	g.Source, g.Reason, g.Node = cut(g.Source, maxSource), cut(g.Reason, maxReason), cut(g.Node, maxSource)
 	for _, t := range []*time.Time{&g.From, &g.Until, &g.FoundAt, &g.ClosedAt} {
 		if *t = micro(*t); t.Year() < 0 || t.Year() > 9999 { // JSON has no such time
 			return g, fmt.Errorf("%w: the year %d", ErrInvalid, t.Year())

@@ -14,9 +14,9 @@ func DescribeGap(g gap.Gap) string { return GapExtent(g) + " (" + GapReason(g) +
 // GapReason is why the gap exists, and why it was accepted.
 func GapReason(g gap.Gap) string {
 	if g.AcceptedAt.IsZero() {
-		return printable.Escape(g.Reason)
+		return printable.Escape(coverage.Reason(g))
 	}
-	return printable.Escape(g.Reason + "; accepted at " + UTC(g.AcceptedAt) + ": " + g.AcceptedReason)
+	return printable.Escape(coverage.Reason(g) + "; accepted at " + UTC(g.AcceptedAt) + ": " + g.AcceptedReason)
 }
 
 // GapStart is the time at which the gap starts, if that is known.
@@ -39,7 +39,7 @@ func GapExtent(g gap.Gap) string {
 func WriteLosses(out io.Writer, losses []gap.Gap) error {
 	rows := [][]string{{"ID", "SOURCE", "FROM", "UNTIL", "REASON"}}
 	for _, g := range losses {
-		rows = append(rows, []string{coverage.LossID(g), printable.Name(g.Source), GapStart(g), UTC(g.End()), printable.Escape(g.Reason)})
+		rows = append(rows, []string{coverage.LossID(g), printable.Name(g.Source), GapStart(g), UTC(g.End()), printable.Escape(coverage.Reason(g))})
 	}
 	return printable.WriteTable(out, rows)
 }

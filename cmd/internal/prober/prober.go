@@ -39,6 +39,7 @@ type Prober struct {
 
 	last    coverage.Probing          // which the ConfigMap may lack after a failed update
 	clients map[string]rest.Interface // by address; the empty one is Config's
+	lookups map[string]int            // by address, how often its node was looked up
 }
 
 func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew bool) error {
@@ -65,11 +66,12 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 
 // sendRound probes each address that responds. The round ends with Config's server, which is the likeliest to.
 func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
+	state.BeginRound(p.withNodes(ctx, state, addresses))
 	before, failing := state.Sent, state.UnansweredSince
 	state.UnansweredSince = map[string]time.Time{}
 	for _, address := range append(slices.Clone(addresses), "") {
 		probe := coverage.Probe{
-			Series: state.Series, Number: state.Sent + state.Unanswered + 1, Unanswered: state.Unanswered,
+			Series: state.Series, Number: state.NextNumber(), Unanswered: state.Unanswered,
 			Opens: state.Sent == before, Closes: address == "",
 		}
 		if err = p.send(ctx, address, probe); err != nil {
@@ -183,5 +185,6 @@ func (p *Prober) recordServers(ctx context.Context, state *coverage.Probing) ([]
 func (p *Prober) recall(state *coverage.Probing) {
 	if p.last.Series == state.Series && p.last.Sent+p.last.Unanswered > state.Sent+state.Unanswered {
 		state.Sent, state.Unanswered, state.SentAt = p.last.Sent, p.last.Unanswered, p.last.SentAt
+		state.Rosters = p.last.Rosters
 	}
 }

@@ -50,7 +50,8 @@ func ingestCommand() *cobra.Command {
 		Short: "Follow the audit log files of kube-apiservers and publish to the stream",
 		Long: `ingest follows audit log files through rotation and restarts, and publishes mint
 and revoke requests and writes of account Secrets. Its checkpoint advances only
-after the stream acknowledges them. --audit-log and --nats are required.`,
+after the stream acknowledges them. --audit-log and --nats are required.
+A gap names the node in $MINTLOG_NODE_NAME.`,
 		Example: `  mintlog ingest --audit-log /var/log/audit/kube/audit.log --nats nats://nats:4222`,
 	}, func(ctx context.Context, p runtime) ([]part, error) {
 		s, err := where.Open(ctx, p.Session)
@@ -72,6 +73,7 @@ func (f *ingestFlags) parts(p runtime, s *stream.Stream, state string) ([]part, 
 	tailer, err := file.New(file.Options{
 		Paths: f.auditLogs, Format: envelope.Format(f.format), Checkpoint: filepath.Join(state, "ingest.json"), Publisher: s, Gaps: s,
 		StreamCreated: func(ctx context.Context) (time.Time, error) { return s.Created(ctx, stream.ArchiverEvents) },
+		Node:          os.Getenv("MINTLOG_NODE_NAME"),
 		BaseNames:     f.source == "name",
 		Log:           p.Log.With("part", "ingest"), Registerer: p.Registry,
 	})
