@@ -84,6 +84,8 @@ type Probing struct {
 	// Rosters and Lost, oldest first, say whose log a hole lacks. A projector before 0.7.0 removes them.
 	Rosters []Roster     `json:"rosters,omitempty"`
 	Lost    []LostProbes `json:"lost,omitempty"`
+	// Owed are the probes for servers that have not answered since a pause. Until they arrive, the pause is a hole.
+	Owed []OwedProbe `json:"owed,omitempty"`
 }
 
 // NoteArrivals updates the state from the archiver's record of probes.

@@ -25,6 +25,12 @@ type Roster struct {
 
 func (r Roster) roundLength() int64 { return int64(len(r.Servers)) + 1 }
 
+// An OwedProbe has a number, but has not been sent.
+type OwedProbe struct {
+	Address string `json:"address"`
+	Probe   Probe  `json:"probe"`
+}
+
 // Bounds of the lists in Probing.
 const maxRosters, maxLostProbes = 32, 64
 

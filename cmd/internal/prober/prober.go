@@ -135,7 +135,7 @@ func (p *Prober) client(address string) (rest.Interface, error) {
 	return p.clients[address], nil
 }
 
-// servers returns the addresses to probe besides Config's: none if there is one kube-apiserver, or they cannot be read.
+// servers returns the addresses of the kube-apiservers.
 func (p *Prober) servers(ctx context.Context) (addresses []string, err error) {
 	if len(p.Addresses) > 0 {
 		return p.Addresses, nil
@@ -147,7 +147,7 @@ func (p *Prober) servers(ctx context.Context) (addresses []string, err error) {
 		return nil, err
 	}
 	slice, err := client.EndpointSlices(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
-	if err != nil || len(slice.Endpoints) < 2 || len(slice.Ports) == 0 || slice.Ports[0].Port == nil {
+	if err != nil || len(slice.Ports) == 0 || slice.Ports[0].Port == nil {
 		return nil, err
 	}
 	for _, endpoint := range slice.Endpoints { // each has at least one address
@@ -162,6 +162,11 @@ func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	addresses, err := p.recordServers(ctx, state)
 	if err != nil {
 		return err
+	}
+	reserveAfterPause(state, now)
+	p.sendOwed(ctx, state, addresses)
+	if len(p.Addresses) == 0 && len(addresses) == 1 { // it is the one behind the Service
+		addresses = nil
 	}
 	return p.sendRound(ctx, state, addresses, now)
 }
@@ -185,6 +190,6 @@ func (p *Prober) recordServers(ctx context.Context, state *coverage.Probing) ([]
 func (p *Prober) recall(state *coverage.Probing) {
 	if p.last.Series == state.Series && p.last.Sent+p.last.Unanswered > state.Sent+state.Unanswered {
 		state.Sent, state.Unanswered, state.SentAt = p.last.Sent, p.last.Unanswered, p.last.SentAt
-		state.Rosters = p.last.Rosters
+		state.Rosters, state.Owed = p.last.Rosters, p.last.Owed
 	}
 }
