@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
@@ -50,8 +51,8 @@ func (r *Replay) covers(ctx context.Context, g gap.Gap, all []gap.Gap) (covered 
 		return false, "its start is unknown: pass --nothing-before if nothing is missing before --since", nil
 	case g.End().Before(r.Query.Start):
 		return false, "it ends before --since", nil
-	case r.Query.Start.After(from) || !until.Before(r.Query.End):
-		return false, fmt.Sprintf("the range does not cover it: use --since %s and an --until after %s", utc(from), utc(until)), nil
+	case r.whyOutOfRange(from, until) != "":
+		return false, r.whyOutOfRange(from, until), nil
 	case g.Source == gap.Projector && !slices.ContainsFunc(all, func(other gap.Gap) bool { return missingFromArchive(other, g) }):
 		return r.archiverHasPassed(ctx, g)
 	}
@@ -66,6 +67,13 @@ func (r *Replay) covers(ctx context.Context, g gap.Gap, all []gap.Gap) (covered 
 	default:
 		return true, fmt.Sprintf("the archive has %d events of other pipelines around it", w.Rows), nil
 	}
+}
+
+func (r *Replay) whyOutOfRange(from, until time.Time) string {
+	if r.Query.Start.After(from) || !until.Before(r.Query.End) {
+		return fmt.Sprintf("the range does not cover it: use --since %s and an --until after %s", utc(from), utc(until))
+	}
+	return ""
 }
 
 // backlogDelay is how long after an event was stored the stream may take to record that the archiver is behind.
@@ -109,11 +117,19 @@ func (r *Replay) closeGaps(ctx context.Context, results []GapResult) error {
 		if !result.Closed {
 			continue
 		}
-		if err := r.Stream.CloseGap(ctx, result.Gap, time.Now()); errors.Is(err, stream.ErrNoSuchGap) {
+		if err := r.closeGap(ctx, result.Gap); errors.Is(err, stream.ErrNoSuchGap) {
 			results[i] = GapResult{Gap: result.Gap, Reason: "it grew during the replay"}
 		} else if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (r *Replay) closeGap(ctx context.Context, g gap.Gap) error {
+	if !coverage.IsHole(g) {
+		return r.Stream.CloseGap(ctx, g, time.Now())
+	}
+	g.ClosedAt = time.Now().UTC().Truncate(time.Microsecond) // a hole has no record until it is closed
+	return r.Stream.RestoreGaps(ctx, []gap.Gap{g})
 }

@@ -1,6 +1,6 @@
-// Package replay publishes archived events to the stream again, and closes the gaps that they fill.
+// Package replay publishes events from the archive or from saved log files to the stream, and closes the gaps that they fill.
 //
-// Only another pipeline's events close a gap in an audit log, because mintlog's own rows passed through the ingest that has
+// Only a saved file or another pipeline's events close a gap in an audit log, because mintlog's own rows passed through the ingest that has
 // the gap.
 package replay
 

@@ -16,12 +16,12 @@ type controlPlane struct {
 	Probing
 	now     time.Time
 	arrived []Run
-	logs    map[string][]Run // by node
+	logs    map[string][]SavedProbe // by node
 }
 
 func newControlPlane() *controlPlane {
 	began := march(20, 0)
-	return &controlPlane{Probing: Probing{Series: began.Unix(), RequiredFrom: began, CopiedFrom: began}, now: began, logs: map[string][]Run{}}
+	return &controlPlane{Probing: Probing{Series: began.Unix(), RequiredFrom: began, CopiedFrom: began}, now: began, logs: map[string][]SavedProbe{}}
 }
 
 // round sends a round in which the Service leads to one of the nodes. The probes of the unread nodes do not arrive.
@@ -34,9 +34,9 @@ func (c *controlPlane) round(nodes []string, behindService string, unread ...str
 	c.now = c.now.Add(30 * time.Second)
 	for i, node := range append(slices.Clone(nodes), behindService) {
 		c.Sent++
-		run := Probe{Series: c.Series, Number: c.Sent, Opens: i == 0, Closes: i == len(nodes)}.Run(c.now)
-		if c.logs[node] = append(c.logs[node], run); !slices.Contains(unread, node) {
-			c.arrived = JoinRuns(append(c.arrived, run))
+		probe := Probe{Series: c.Series, Number: c.Sent, Opens: i == 0, Closes: i == len(nodes)}
+		if c.logs[node] = append(c.logs[node], SavedProbe{probe, c.now}); !slices.Contains(unread, node) {
+			c.arrived = JoinRuns(append(c.arrived, probe.Run(c.now)))
 		}
 	}
 	c.NoteArrivals(c.arrived)
@@ -87,7 +87,10 @@ func TestNodeOfALostLog(t *testing.T) {
 			c.round(nodes, "cp-0", "cp-1")
 		}
 		assert.Equal(t, "cp-1", c.WithHoles(nil, c.now)[0].Node)
-		c.NoteArrivals(append(c.arrived, c.logs["cp-1"]...))
+		for _, late := range c.logs["cp-1"] {
+			c.arrived = append(c.arrived, late.Run(late.At))
+		}
+		c.NoteArrivals(c.arrived)
 		assert.Empty(t, c.Lost)
 	})
 	t.Run("is not guessed if no probe got through", func(t *testing.T) {

@@ -114,11 +114,17 @@ func IsOngoing(g gap.Gap) bool { return IsHole(g) && g.Until.IsZero() }
 // replayMargin is how far a hole can reach beyond the loss that caused it: to the probes before and after that.
 const replayMargin = time.Minute
 
-// isSettled reports whether an operator has accepted a hole, or a replay has recovered the part of the log that it lies in.
+// isSettled reports whether an operator has accepted a hole, or a replay has recovered it or the part of the log that it lies in.
 func isSettled(hole gap.Gap, gaps []gap.Gap) bool {
 	return !hole.Until.IsZero() && slices.ContainsFunc(gaps, func(g gap.Gap) bool {
 		if !g.AcceptedAt.IsZero() {
 			return g.Covers(hole)
+		}
+		if IsHole(g) {
+			return !g.Open() && !hole.From.Before(g.From) && !hole.Until.After(g.End())
+		}
+		if isOfAnotherNode := g.Node != "" && hole.Node != "" && g.Node != hole.Node; isOfAnotherNode {
+			return false
 		}
 		recovered := !g.Open() && g.OfLog() && g.Source != gap.Projector && !g.From.IsZero()
 		return recovered && !hole.From.Before(g.From.Add(-replayMargin)) && !hole.Until.After(g.End().Add(replayMargin))

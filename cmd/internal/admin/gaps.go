@@ -106,7 +106,7 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 	}
 	advice := remedy(slices.DeleteFunc(slices.Clone(list), coverage.IsHole))
 	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsHole) {
-		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor, or search that time with mintlog who --log.\n"
+		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor. If you have saved that audit log, run mintlog replay --log FILE.\n"
 	}
 	_, err := io.WriteString(out, advice)
 	return err

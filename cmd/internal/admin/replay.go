@@ -26,6 +26,7 @@ type replayFlags struct {
 	from          connect.ArchiveFlags
 	keys          connect.KeyFlags
 	since, until  cli.TimeFlag
+	logs          []string
 	nothingBefore bool
 	silence       time.Duration
 	deprecated    deprecatedReplayFlags
@@ -35,7 +36,7 @@ func replayCommand() *cobra.Command {
 	f := &replayFlags{since: "30d", silence: time.Minute}
 	c := &cobra.Command{
 		Use:   "replay",
-		Short: "Restore missing events from VictoriaLogs",
+		Short: "Restore missing events from VictoriaLogs or a saved audit log",
 		Long: `replay reads events from VictoriaLogs and publishes them to the stream, so that
 the projector rebuilds the histories. Use it after losing the stream, for
 changes that predate mintlog, or to fill a gap that "mintlog gaps" lists.
@@ -45,13 +46,21 @@ A gap in the audit log is closed only if another log pipeline, such as
 Cozystack's, covers it without pausing for longer than --silence. replay reports
 the outcome for each open gap.
 
+With --log, it reads audit log files instead, such as those saved from a lost
+node. It closes a gap only if the files cover its time, and the probes in them
+show that they are the missing log. That takes permission to get the
+mintlog-seals ConfigMap. Replayed events never count as signed.
+
 If an external stream is full, replay waits. With --state, stop "mintlog all"
 first; if that stream fills up, replay stops and prints how to continue. The
 exit status is 1 if any event in the range was not replayed.`,
 		Example: `  mintlog replay --nats auto --since 30d
+  mintlog replay --nats auto --log saved/cp-2/
   mintlog replay --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --since 30d
   mintlog replay --state /var/lib/mintlog --since 2026-03-01T10:00:00Z --until 2026-03-01T14:00:00Z`,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr()) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			return f.run(c.Context(), c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr())
+		},
 	}
 	flags := c.Flags()
 	f.where.Bind(flags)
@@ -60,14 +69,18 @@ exit status is 1 if any event in the range was not replayed.`,
 	f.kubernetes.BindPerson(flags)
 	f.from.Bind(flags)
 	cli.BindRange(flags, &f.since, &f.until)
+	flags.StringArrayVar(&f.logs, "log", nil, "read this audit log file, glob or directory (- for stdin) instead of VictoriaLogs; repeatable")
 	flags.Var(&f.keys.Public, "public-key", "public signing keys; if given, unsigned rows that contradict signed ones are skipped")
 	flags.BoolVar(&f.nothingBefore, "nothing-before", false, "treat gaps with an unknown start as starting at --since")
 	flags.Var(cli.Duration{Value: &f.silence, Least: time.Second}, "silence", "longest pause in the other pipeline's events that still covers a gap; raise it for quiet clusters")
 	f.deprecated.Bind(flags)
+	for _, ofTheArchive := range []string{"victorialogs", "cluster", "public-key", "silence", "of-namespace"} {
+		c.MarkFlagsMutuallyExclusive("log", ofTheArchive)
+	}
 	return cli.NoArguments(c)
 }
 
-func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err error) {
+func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io.Writer) (err error) {
 	r := &replay.Replay{Embedded: f.where.URL == "", NothingBefore: f.nothingBefore, Silence: f.silence}
 	if r.Query.Start, r.Query.End, err = cli.Between(f.since, cmp.Or(f.until, "now"), time.Now()); err != nil {
 		return err
@@ -75,11 +88,16 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 	r.Query.Namespace = f.deprecated.namespace
 	named := f.from.Flags.Changed("cluster") && f.from.Cluster != ""
 	f.from.Cluster = cmp.Or(f.from.Cluster, archive.DefaultCluster)
-	archived, err := f.openArchive(ctx)
+	var archived *archive.Archive
+	var log replay.Log
+	if len(f.logs) > 0 {
+		log, err = f.readLog(ctx, stdin, progress)
+	} else {
+		archived, err = f.openArchive(ctx)
+	}
 	if err := errors.Join(err, f.where.Validate()); err != nil {
 		return err
 	}
-	r.Archive = archived.WithKeys(f.keys.Public)
 	p := connect.NewSession(f.deprecated.logLevel)
 	defer func() { err = errors.Join(err, p.Close()) }()
 	if r.Stream, err = f.where.Use(ctx, p); err != nil {
@@ -88,7 +106,7 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 	if err := awaitStreams(ctx, r.Stream, f.where.Deprecated.MayCreate(), progress); err != nil {
 		return err
 	}
-	if !named {
+	if archived != nil && !named {
 		if err := suggestClusters(ctx, archived, r.Query, progress); err != nil {
 			return err
 		}
@@ -96,7 +114,13 @@ func (f *replayFlags) run(ctx context.Context, out, progress io.Writer) (err err
 	say, stop := printable.Progress(progress)
 	defer stop()
 	r.Progress = say
-	result, err := r.Run(ctx)
+	var result replay.Result
+	if archived == nil {
+		result, err = r.RunLog(ctx, log)
+	} else {
+		r.Archive = archived.WithKeys(f.keys.Public)
+		result, err = r.Run(ctx)
+	}
 	if err == nil {
 		printReplay(out, r.Query, result)
 	}
@@ -168,6 +192,6 @@ func printReplay(out io.Writer, q archive.Query, result replay.Result) {
 		if g.Closed {
 			outcome = "closed"
 		}
-		fmt.Fprintf(out, "%s the gap of %s: %s\n", outcome, cli.GapExtent(g.Gap), g.Reason)
+		fmt.Fprintf(out, "%s the gap of %s: %s\n", outcome, cli.GapExtent(g.Gap), printable.Escape(g.Reason))
 	}
 }

@@ -1,0 +1,113 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/stream"
+)
+
+// A Log is the content of saved audit log files, and what the installation knows about its probes.
+type Log struct {
+	// Events are those that ingest would publish, without probes.
+	Events  []event.Event
+	Saved   coverage.SavedLog
+	Probing coverage.Probing // zero if it is not known
+	// Unreadable is set if a part of the files could not be read. The events are still published, but close no gap.
+	Unreadable error
+}
+
+const (
+	logBatch = 500 // events published at a time
+	// consumerPatience is how long the events may take to be processed before their gap is closed.
+	consumerPatience = 2 * time.Minute
+)
+
+// RunLog replays the events of saved files instead of the archive's. Anyone may have edited those files, so the events are
+// marked like all replayed ones: their rows never count as signed.
+func (r *Replay) RunLog(ctx context.Context, log Log) (result Result, err error) {
+	if log.Probing.IsOfAnotherInstallation(log.Saved) {
+		return result, errors.New("nothing was replayed: the files have the probes of another mintlog installation")
+	}
+	gaps, err := r.checkGapsAgainst(ctx, log)
+	if err != nil {
+		return result, err
+	}
+	var events []event.Event
+	for _, e := range log.Events {
+		switch at := e.RequestReceivedTimestamp; {
+		case at.Before(r.Query.Start), !at.Before(r.Query.End):
+		case e.Stage != event.RequestReceived && !e.Eligible():
+			result.Refused++
+		default:
+			e.Source = coverage.ReplaySource
+			events = append(events, e)
+		}
+	}
+	slices.SortStableFunc(events, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
+	replaying := coverage.NewReplay(ctx)
+	for batch := range slices.Chunk(events, logBatch) {
+		if err := r.publish(replaying, batch); err != nil {
+			return result, fmt.Errorf("replay stopped after %d events: %w", result.Published, err)
+		}
+		result.Published += len(batch)
+		r.Progress("%d of %d events", result.Published, len(events))
+	}
+	if log.Unreadable != nil {
+		return result, fmt.Errorf("replayed %d events, but closed no gap: %w", result.Published, log.Unreadable)
+	}
+	if err := r.awaitConsumers(ctx, gaps); err != nil {
+		return result, fmt.Errorf("replayed %d events, but closed no gap; repeat the replay when they have been processed: %w", result.Published, err)
+	}
+	result.Gaps = gaps
+	return result, r.closeGaps(ctx, gaps)
+}
+
+// checkGapsAgainst returns the result that each open gap will have if the replay of a log completes.
+func (r *Replay) checkGapsAgainst(ctx context.Context, log Log) (results []GapResult, err error) {
+	recorded, err := r.Stream.Gaps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range log.Probing.WithHoles(recorded, time.Now()) {
+		if !g.Open() {
+			continue
+		}
+		reason := r.whyNotFilled(g, log)
+		if reason == "" {
+			results = append(results, GapResult{Gap: g, Closed: true, Reason: "the files cover it"})
+		} else {
+			results = append(results, GapResult{Gap: g, Reason: reason})
+		}
+	}
+	return results, nil
+}
+
+func (r *Replay) whyNotFilled(g gap.Gap, log Log) string {
+	from, until := g.Window()
+	if g.From.IsZero() && r.NothingBefore {
+		g.From, from = r.Query.Start, r.Query.Start
+	}
+	if reason := log.Probing.WhyNotFilled(g, log.Saved); reason != "" {
+		return reason
+	}
+	return r.whyOutOfRange(from, until)
+}
+
+// awaitConsumers waits until the events are in the histories and sealed, so that no gap is closed before they are.
+func (r *Replay) awaitConsumers(ctx context.Context, gaps []GapResult) error {
+	if r.Embedded || !slices.ContainsFunc(gaps, func(g GapResult) bool { return g.Closed }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, consumerPatience)
+	defer cancel()
+	r.Progress("waiting for the projector and the archiver")
+	const poll = 250 * time.Millisecond
+	return errors.Join(r.Stream.AwaitHandled(ctx, stream.ProjectorEvents, poll), r.Stream.AwaitHandled(ctx, stream.ArchiverEvents, poll))
+}

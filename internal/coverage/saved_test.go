@@ -1,0 +1,113 @@
+package coverage
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/gap"
+)
+
+// saved returns the logs of some nodes, which start when mintlog was installed.
+func (c *controlPlane) saved(nodes ...string) SavedLog {
+	log := SavedLog{First: c.RequiredFrom}
+	for _, node := range nodes {
+		for _, s := range c.logs[node] {
+			log.Probes, log.Last = append(log.Probes, s), later(log.Last, s.At)
+		}
+	}
+	return log
+}
+
+func TestSavedLogOfAHole(t *testing.T) {
+	for seed := range uint64(300) {
+		random, c := rand.New(rand.NewPCG(seed, 0)), newControlPlane()
+		lost, survivors := c.loseALog(random)
+		hole, log := c.WithHoles(nil, c.now)[0], c.saved(lost)
+		require.Empty(t, c.WhyNotFilled(hole, log), "seed %d", seed)
+		require.Empty(t, c.WhyNotFilled(hole, c.saved(lost, survivors[0])), "seed %d, with another node's log", seed)
+		require.NotEmpty(t, c.WhyNotFilled(hole, c.saved(survivors...)), "seed %d, only the other nodes' logs", seed)
+
+		first := slices.IndexFunc(log.Probes, func(s SavedProbe) bool { return s.At.After(hole.From) })
+		cut, late, interrupted := log, log, log
+		i := first + random.IntN(len(log.Probes)-first)
+		cut.Probes = slices.Delete(slices.Clone(log.Probes), i, i+1)
+		late.First = hole.From.Add(time.Second)
+		interrupted.Coverage.Missing = []Span{{From: log.Last.Add(-2 * time.Second), Until: log.Last.Add(-time.Second), Detail: "a file is missing"}}
+		for name, partial := range map[string]SavedLog{"lacks a probe": cut, "starts late": late, "lacks a file": interrupted} {
+			require.NotEmpty(t, c.WhyNotFilled(hole, partial), "seed %d, a log that %s", seed, name)
+		}
+
+		closed := hole
+		closed.ClosedAt = c.now
+		require.Empty(t, Outstanding(c.WithHoles([]gap.Gap{closed}, c.now)), "seed %d", seed)
+		closed.Until = closed.Until.Add(-time.Second)
+		require.Len(t, Outstanding(c.WithHoles([]gap.Gap{closed}, c.now)), 1, "seed %d, a shorter hole was closed", seed)
+	}
+}
+
+func TestSavedLog(t *testing.T) {
+	nodes := []string{"cp-0", "cp-1"}
+	several, single := newControlPlane(), newControlPlane()
+	for range 10 {
+		several.round(nodes, "cp-0")
+		single.round(nil, "cp-0")
+	}
+	began := several.RequiredFrom
+	rotatedAway := gap.Gap{Source: "file:audit.log", Node: "cp-1", From: began.Add(time.Minute), Until: began.Add(3 * time.Minute)}
+	for name, c := range map[string]struct {
+		installation *controlPlane
+		node         string
+		change       func(*gap.Gap)
+		want         string
+	}{
+		"of the gap's node":                 {several, "cp-1", func(*gap.Gap) {}, ""},
+		"of the only node":                  {single, "cp-0", func(g *gap.Gap) { g.Node = "" }, ""},
+		"of another node":                   {several, "cp-0", func(*gap.Gap) {}, "no probe that was sent to cp-1"},
+		"of one of the gap's nodes":         {several, "cp-1", func(g *gap.Gap) { g.Node = "cp-1,cp-0" }, "no probe that was sent to cp-0"},
+		"for a gap without a node":          {several, "cp-1", func(g *gap.Gap) { g.Node = "" }, "nothing shows"},
+		"that ends too early":               {several, "cp-1", func(g *gap.Gap) { g.Until = began.Add(time.Hour) }, "end before"},
+		"for a gap without a start":         {several, "cp-1", func(g *gap.Gap) { g.From = time.Time{} }, "--nothing-before"},
+		"for a gap of the projector":        {several, "cp-1", func(g *gap.Gap) { g.Source = gap.Projector }, "not in one kube-apiserver's log"},
+		"for the time since the last probe": {several, "cp-1", func(g *gap.Gap) { *g = UnknownProbes(now) }, "still grows"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := rotatedAway
+			c.change(&g)
+			reason := c.installation.WhyNotFilled(g, c.installation.saved(c.node))
+			assert.Contains(t, reason, c.want)
+			assert.Equal(t, c.want == "", reason == "", reason)
+		})
+	}
+
+	t.Run("of one node does not fill a hole in all logs", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		c.round(nodes, "cp-0", nodes...)
+		c.round(nodes, "cp-0")
+		hole := c.WithHoles(nil, c.now.Add(90*time.Second))[0]
+		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved("cp-0")))
+		assert.Empty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
+	})
+
+	t.Run("of one node settles no hole of another", func(t *testing.T) {
+		c := newControlPlane()
+		lost, survivors := c.loseALog(rand.New(rand.NewPCG(0, 0)))
+		replayed := gap.Gap{Source: "file:audit.log", Node: survivors[0], From: began, Until: c.now, ClosedAt: c.now}
+		assert.Len(t, Outstanding(c.WithHoles([]gap.Gap{replayed}, c.now)), 1)
+		replayed.Node = lost
+		assert.Empty(t, Outstanding(c.WithHoles([]gap.Gap{replayed}, c.now)))
+	})
+
+	t.Run("of another installation is recognized", func(t *testing.T) {
+		log := several.saved("cp-1")
+		assert.False(t, several.IsOfAnotherInstallation(log))
+		assert.True(t, Probing{Series: several.Series - 1}.IsOfAnotherInstallation(log))
+		assert.False(t, Probing{Series: several.now.Unix()}.IsOfAnotherInstallation(log), "the counter was replaced later")
+		assert.False(t, Probing{}.IsOfAnotherInstallation(log), "the ConfigMap was not read")
+	})
+}
