@@ -146,7 +146,7 @@ func judgeGaps(list []gap.Gap) []Finding {
 		if !g.From.IsZero() {
 			from = g.From.UTC().Format(time.RFC3339)
 		}
-		open = append(open, fmt.Sprintf("%s from %s to %s (%s)", g.Source, from, g.End().UTC().Format(time.RFC3339), g.Reason))
+		open = append(open, fmt.Sprintf("%s from %s to %s (%s)", g.Source, from, g.End().UTC().Format(time.RFC3339), coverage.Reason(g)))
 	}
 	if len(open) == 0 {
 		return nil
