@@ -71,6 +71,11 @@ func (f *ClusterFlags) Connect(name string) (*Cluster, error) {
 		return nil, fmt.Errorf("--kubeconfig: %w", err)
 	}
 	config.QPS, config.UserAgent = -1, "mintlog-"+name
+	if !f.person {
+		if err := failOverQuickly(config); err != nil {
+			return nil, err
+		}
+	}
 	binary := rest.CopyConfig(config)
 	binary.AcceptContentTypes, binary.ContentType = "application/vnd.kubernetes.protobuf,application/json", "application/vnd.kubernetes.protobuf"
 	client, err := kubernetes.NewForConfig(binary)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
@@ -75,7 +76,9 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 		return nil, err
 	}
 	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
-	probes := &prober.Prober{Config: c.Config, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed}
+	probeConfig := rest.CopyConfig(c.Config)
+	probeConfig.Dial = nil // with a custom dialer, the clients that each round creates would not share a connection
+	probes := &prober.Prober{Config: probeConfig, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed}
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
 		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes),
