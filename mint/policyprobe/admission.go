@@ -44,11 +44,13 @@ const (
 )
 
 const (
-	// defaultPatience: kube-apiserver takes a second for a new policy.
-	defaultPatience = 5 * time.Second
-	pause           = 500 * time.Millisecond
-	interval        = 5 * time.Minute
-	callTimeout     = 10 * time.Second
+	// defaultPatience is long because Helm creates the policies after the pods, and a busy kube-apiserver loads them late.
+	defaultPatience = time.Minute
+	// warnOnlyPatience is short because it only delays a start that happens anyway.
+	warnOnlyPatience = 5 * time.Second
+	pause            = 500 * time.Millisecond
+	interval         = 5 * time.Minute
+	callTimeout      = 10 * time.Second
 )
 
 // Options say what is tried, and as whom.
@@ -61,7 +63,7 @@ type Options struct {
 	Policies  []string
 	// WarnOnly has Await return though a policy is not in force.
 	WarnOnly bool
-	Patience time.Duration // how long Await gives a policy to come into force; default 5 s
+	Patience time.Duration // how long Await gives a policy to come into force; default 1 min, or 5 s with WarnOnly
 	Log      *slog.Logger
 
 	Registerer prometheus.Registerer
@@ -76,6 +78,9 @@ type Check struct {
 
 // New prepares a check.
 func New(o Options) *Check {
+	if o.WarnOnly {
+		o.Patience = cmp.Or(o.Patience, warnOnlyPatience)
+	}
 	o.Patience = cmp.Or(o.Patience, defaultPatience)
 	return &Check{Options: o, seen: map[string]bool{}, inForce: promauto.With(o.Registerer).NewGaugeVec(prometheus.GaugeOpts{
 		Name:        "mintlog_admission_policy_in_force",
@@ -107,6 +112,7 @@ func (c *Check) Await(ctx context.Context) error {
 			}
 		case openSince.IsZero():
 			openSince = time.Now()
+			c.Log.Info("waiting for the admission policies", "reason", err, "timeout", c.Patience)
 		case time.Since(openSince) >= c.Patience && c.WarnOnly:
 			c.Log.Warn("continuing without an admission policy", "error", err)
 			return nil
