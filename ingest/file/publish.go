@@ -16,7 +16,7 @@ const (
 	attemptTimeout = 30 * time.Second
 	// firstRetry and lastRetry are the shortest and longest wait between two.
 	firstRetry = 10 * time.Millisecond
-	lastRetry  = 10 * time.Second
+	lastRetry  = time.Second // strict mode refuses changes until the next attempt
 )
 
 func (f *follower) batchIsFull() bool {
