@@ -54,7 +54,7 @@ func (s *Stream) discarded(ctx context.Context, consumer Consumer, before *mark)
 	}
 	// The stream is read first, so that the consumer's counters include every delivery of a message that is gone.
 	checked := time.Now()
-	stream, err := s.js.Stream(ctx, streamNames[readings[consumer].of])
+	stream, err := s.lookUpStream(ctx, streamNames[readings[consumer].of])
 	if err != nil {
 		return before, fmt.Errorf("look up the stream: %w", err)
 	}

@@ -173,12 +173,12 @@ func isBusy(err error) bool {
 	if errors.As(err, &api) {
 		return api.ErrorCode == codeUnavailable || api.ErrorCode == codeNoLeader || errors.Is(err, jetstream.ErrStreamNameAlreadyInUse)
 	}
-	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, nats.ErrNoResponders)
+	return errors.Is(err, errNoLeader) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, nats.ErrNoResponders)
 }
 
 func (s *Stream) ensureStream(ctx context.Context, c *jetstream.StreamConfig) (isShut bool, err error) {
 	c.Metadata = s.metadata()
-	stream, err := s.js.Stream(ctx, c.Name)
+	stream, err := s.lookUpStream(ctx, c.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		first := *c
 		if c.Retention == jetstream.InterestPolicy {
@@ -246,7 +246,30 @@ func (s *Stream) lookUpConsumer(ctx context.Context, consumer Consumer) (jetstre
 	if err != nil {
 		return nil, err
 	}
+	if err := checkLeader(found.CachedInfo().Cluster); err != nil {
+		return nil, err
+	}
 	return found, checkFormat(found.CachedInfo().Config.Metadata)
+}
+
+// lookUpStream is for callers that draw conclusions from the stream's state.
+func (s *Stream) lookUpStream(ctx context.Context, name string) (jetstream.Stream, error) {
+	found, err := s.js.Stream(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return found, checkLeader(found.CachedInfo().Cluster)
+}
+
+var errNoLeader = errors.New("it has no leader")
+
+// checkLeader rejects a response that was sent during an election. It comes from any replica, and the state of one that is
+// behind would look like a loss.
+func checkLeader(group *jetstream.ClusterInfo) error {
+	if group != nil && group.Leader == "" {
+		return errNoLeader
+	}
+	return nil
 }
 
 // An object is a stream, a consumer or a bucket as it was seen.

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	_ "embed"
 	"fmt"
-	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,21 +36,14 @@ func (l *Listener) configure(o *server.Options) (nats.Option, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The server would only log this error, and Open would wait for it to start.
-	probe, err := net.Listen("tcp", l.Address)
-	if err != nil {
-		return nil, err
-	}
-	address := probe.Addr().(*net.TCPAddr)
-	if err := probe.Close(); err != nil {
+	if o.Host, o.Port, err = checkAddress(l.Address); err != nil {
 		return nil, err
 	}
 	own, public, err := newUserKey()
 	if err != nil {
 		return nil, err
 	}
-	o.DontListen, o.Port = false, address.Port
-	o.Host, _, _ = net.SplitHostPort(l.Address)
+	o.DontListen = false
 	o.TLSConfig, o.TLSTimeout, o.AuthTimeout = l.TLS, handshakeSeconds, handshakeSeconds
 	o.Nkeys = append(users, &server.NkeyUser{Nkey: public})
 	return nats.Nkey(public, own.Sign), nil

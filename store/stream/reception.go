@@ -1,11 +1,13 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -19,6 +21,12 @@ const storedRoot = "mintlog.stored."
 // maxReceptions is how many under one audit id are read: clients choose it, and may send any number.
 const maxReceptions = 20
 
+// A lookup that reaches a server during a failover gets no response, so it is repeated.
+const (
+	receptionAttempt = time.Second
+	receptionPoll    = 250 * time.Millisecond
+)
+
 // Reception is the reception of a request for an operation on a credential under an audit id. It waits until the stream has
 // one that is wanted, or ctx is done.
 func (s *Stream) Reception(ctx context.Context, namespace, credential string, operation ledger.Operation, auditID string, wanted func(*event.Event) bool) (*event.Event, error) {
@@ -30,11 +38,20 @@ func (s *Stream) Reception(ctx context.Context, namespace, credential string, op
 	defer func() { _ = stored.Unsubscribe() }()
 	for {
 		// What is told is no more than a reason to look: others could make the server tell it.
-		if e, err := s.last(ctx, intents, of); err != nil || e != nil && wanted(e) {
-			return e, err
+		attempt, cancel := context.WithTimeout(ctx, receptionAttempt)
+		e, lookupErr := s.last(attempt, intents, of)
+		cancel()
+		if e != nil && wanted(e) {
+			return e, nil
 		}
-		if _, err := stored.NextMsgWithContext(ctx); err != nil {
-			return nil, fmt.Errorf("wait for a reception: %w", err)
+		if errors.Is(lookupErr, ErrClosed) {
+			return nil, lookupErr
+		}
+		interval, cancel := context.WithTimeout(ctx, receptionPoll)
+		_, _ = stored.NextMsgWithContext(interval) // a notification is lost with its server, so look again without one too
+		cancel()
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("wait for a reception: %w", cmp.Or(lookupErr, ctx.Err()))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -25,6 +27,8 @@ type embedded struct {
 	login   nats.Option // of this process's connection; nil without a Listener
 	log     *slog.Logger
 	lock    *os.File
+	// refusing keeps the Listener's users out while the streams are being prepared.
+	refusing atomic.Bool
 
 	mutex  sync.Mutex
 	server *server.Server // guarded by mutex
@@ -39,7 +43,7 @@ const startTimeout = 2 * time.Minute
 
 // startEmbedded starts a server on directory, which it holds alone until stop. maxStore bounds what its streams may
 // reserve and use together, in bytes.
-func startEmbedded(directory string, maxStore int64, listener *Listener, log *slog.Logger) (*embedded, error) {
+func startEmbedded(directory string, maxStore int64, listener *Listener, peers *Peers, log *slog.Logger) (*embedded, error) {
 	if err := os.MkdirAll(directory, 0o700); err != nil {
 		return nil, withOwnerAdvice(fmt.Errorf("create the stream directory: %w", err), directory)
 	}
@@ -58,15 +62,40 @@ func startEmbedded(directory string, maxStore int64, listener *Listener, log *sl
 		JetStreamMaxMemory: 16 << 20, // nothing is kept in memory
 		MaxPayload:         maxPayload,
 	}}
-	if listener != nil {
-		if e.login, err = listener.configure(&e.options); err != nil {
-			return nil, errors.Join(err, e.stop())
-		}
+	if err := e.configure(listener, peers); err != nil {
+		return nil, errors.Join(err, e.stop())
 	}
 	if err := e.start(); err != nil {
 		return nil, errors.Join(err, e.stop())
 	}
 	return e, nil
+}
+
+func (e *embedded) configure(listener *Listener, peers *Peers) (err error) {
+	if err := checkLayout(e.options.StoreDir, peers.isCluster()); err != nil {
+		return err
+	}
+	if listener == nil {
+		return nil
+	}
+	if e.login, err = listener.configure(&e.options); err != nil || peers == nil {
+		return err
+	}
+	if peers.HandOver {
+		e.options.TLSConfig, e.options.Nkeys, e.login = peers.TLS, nil, nil
+	} else {
+		e.refusing.Store(true)
+		e.options.TLSConfig = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			if e.refusing.Load() {
+				return nil, errors.New("the streams are not available yet")
+			}
+			return listener.TLS, nil
+		}}
+	}
+	if peers.isCluster() {
+		return peers.joinCluster(&e.options)
+	}
+	return nil
 }
 
 func (e *embedded) start() error {
@@ -97,25 +126,34 @@ func (e *embedded) InProcessConn() (net.Conn, error) { return e.running().InProc
 // revive starts the server anew if it has stopped writing, as after its disk was full: by itself it never tries again.
 // Before the disk takes something that would help nobody.
 func (e *embedded) revive() error {
-	health := e.running().Healthz(nil)
-	if health.Error != "" { // it has a millisecond to say so, and may have been held up
-		health = e.running().Healthz(nil)
-	}
-	if health.Error == "" {
+	problem := e.problem()
+	if !e.needsRestart(problem) {
 		return nil
 	}
 	probe := filepath.Join(e.options.StoreDir, "probe")
 	err := os.WriteFile(probe, make([]byte, 1<<20), 0o600)
 	if err = errors.Join(err, os.Remove(probe)); err != nil {
-		return fmt.Errorf("the stream's disk is not writable: %s: %w", health.Error, err)
+		return fmt.Errorf("the stream's disk is not writable: %s: %w", problem, err)
 	}
-	e.log.Warn("the stream's disk is writable again; restarting the embedded server", "before", health.Error)
+	e.log.Warn("the stream's disk is writable again; restarting the embedded server", "before", problem)
 	e.shutDown()
 	return e.start()
 }
 
+// problem is empty if the server is healthy.
+func (e *embedded) problem() string {
+	health := e.running().Healthz(nil)
+	if health.Error != "" { // it has a millisecond to say so, and may have been held up
+		health = e.running().Healthz(nil)
+	}
+	return health.Error
+}
+
 func (e *embedded) shutDown() {
 	if s := e.running(); s != nil {
+		if e.isCluster() {
+			s.LameDuckShutdown() // transfers leadership first, so that the other servers need no election
+		}
 		s.Shutdown()
 		s.WaitForShutdown()
 	}
@@ -159,6 +197,10 @@ func (l serverLog) Debugf(string, ...any)  {}
 func (l serverLog) Tracef(string, ...any)  {}
 
 func (l serverLog) Warnf(format string, v ...any) {
+	// NATS does not notice that Peers.TLS verifies certificates in a callback, to follow a renewed CA.
+	if strings.Contains(format, "solicited routes will not be verified") {
+		return
+	}
 	l.log.Warn("embedded NATS server", "message", strings.TrimSpace(fmt.Sprintf(format, v...)))
 }
 

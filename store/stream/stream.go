@@ -58,8 +58,12 @@ type Options struct {
 	CAFile string
 	// Connector replaces CredentialsFile and NKeyFile, for a key that is in no file.
 	Connector Connector
+	// Dialer opens the connections to an external server; nil: the NATS client's own.
+	Dialer nats.CustomDialer
 	// Listener lets other processes use the embedded server; nil: it opens no port.
 	Listener *Listener
+	// Peers makes a server with a Listener part of a cluster, or of a move; nil: it works alone.
+	Peers *Peers
 
 	Log        *slog.Logger          // nil: slog.Default()
 	Registerer prometheus.Registerer // nil: metrics are not registered
@@ -104,6 +108,12 @@ func Open(ctx context.Context, o Options) (*Stream, error) {
 	}
 	o.MaxBytes = cmp.Or(o.MaxBytes, DefaultMaxBytes)
 	o.EvidenceBytes = cmp.Or(o.EvidenceBytes, DefaultEvidenceBytes)
+	if o.Peers != nil && o.Listener == nil {
+		return nil, errors.New("a server with peers must have a listener")
+	}
+	if o.Peers.isCluster() {
+		o.Replicas = len(o.Peers.Routes)
+	}
 	s := &Stream{options: o, log: o.Log, metrics: newMetrics(o.Registerer), seen: map[string]object{}}
 	s.evidence.stream, s.evidence.name = s, evidenceBucket
 	s.gaps.stream, s.gaps.name = s, gapsBucket
@@ -113,6 +123,9 @@ func Open(ctx context.Context, o Options) (*Stream, error) {
 	}
 	background, stop := context.WithCancel(context.Background())
 	s.stop = stop
+	if o.Peers.handsOver() {
+		return s, nil
+	}
 	if !o.Existing {
 		s.done.Go(func() { s.watch(background) })
 	} else if o.ManageIfUnmanaged {
@@ -138,6 +151,9 @@ func (s *Stream) open(ctx context.Context) error {
 	if s.options.Existing {
 		return nil
 	}
+	if s.options.Peers != nil {
+		return s.prepareWithPeers(ctx)
+	}
 	if is := s.conn.MaxPayload(); is < maxPayload {
 		return fmt.Errorf("the NATS server rejects messages over %d bytes: %s", is, wantedPayload)
 	}
@@ -162,7 +178,9 @@ func (s *Stream) connect() error {
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(500 * time.Millisecond),
 		nats.ReconnectBufSize(-1), // a publish without a connection fails at once instead of waiting unseen
-		nats.PingInterval(10 * time.Second),
+		nats.SetCustomDialer(s.options.Dialer),
+		nats.PingInterval(pingInterval),
+		nats.MaxPingsOutstanding(maxPingsOut),
 		nats.RetryOnFailedConnect(s.options.Existing),
 		nats.IgnoreAuthErrorAbort(), // who is refused today may have been let in again tomorrow
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { s.complain(err) }),
@@ -171,7 +189,7 @@ func (s *Stream) connect() error {
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { s.complain(err) }),
 	}
 	if s.options.URL == "" {
-		e, err := startEmbedded(s.options.Directory, unlimitedStore, s.options.Listener, s.log)
+		e, err := startEmbedded(s.options.Directory, unlimitedStore, s.options.Listener, s.options.Peers, s.log)
 		if err != nil {
 			return err
 		}

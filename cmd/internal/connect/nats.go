@@ -91,6 +91,7 @@ type StreamFlags struct {
 	NATSFlags
 	State    string           // empty: nothing is embedded
 	Listener *stream.Listener // of the embedded server; nil: it opens no port
+	Peers    *stream.Peers    // of the embedded server; nil: it works alone
 }
 
 func (f *StreamFlags) Bind(flags *pflag.FlagSet) {
@@ -126,7 +127,7 @@ func (f *StreamFlags) Make(ctx context.Context, p Session) (*stream.Stream, erro
 	if f.URL != "" {
 		return p.openStream(ctx, "--nats", o)
 	}
-	o.Directory, o.Listener = f.Directory(), f.Listener
+	o.Directory, o.Listener, o.Peers = f.Directory(), f.Listener, f.Peers
 	s, err := p.openStream(ctx, "--state "+f.State, o)
 	if errors.Is(err, stream.ErrLocked) {
 		err = fmt.Errorf("%w; is mintlog all running?", err)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/nats-io/nats.go"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/mintlog/mintlog/store/stream"
@@ -35,6 +36,7 @@ func (p Session) Close() (err error) {
 // openStream opens a stream that is closed when the parts have drained.
 func (p Session) openStream(ctx context.Context, flag string, o stream.Options) (*stream.Stream, error) {
 	o.Log, o.Registerer = p.Log, p.Registry
+	o.Dialer = redialer{lastTimeout: nats.DefaultTimeout}
 	s, err := stream.Open(ctx, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)

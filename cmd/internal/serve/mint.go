@@ -23,6 +23,7 @@ import (
 	"github.com/mintlog/mintlog/mint/policyprobe"
 	"github.com/mintlog/mintlog/mint/server"
 	"github.com/mintlog/mintlog/mint/webhook"
+	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // mintFlags say where the credentials API is served.
@@ -34,14 +35,18 @@ type mintFlags struct {
 	shutdownDelay     time.Duration
 	attribution       string
 	deadline          time.Duration
+	strictTimeout     time.Duration
 	frontProxyNames   []string
 	lastChangeMetric  bool
 	metricsUserNames  bool
 	verbosity         int
 }
 
-// patience is how long a strict mint waits for the audit log before it is answered 503.
-const patience = 2 * time.Second
+const (
+	defaultStrictTimeout = 2 * time.Second
+	// maxStrictTimeout leaves time for the write.
+	maxStrictTimeout = ledger.WriteBudget - 2*time.Second
+)
 
 func (f *mintFlags) Bind(flags *pflag.FlagSet) {
 	f.bindAddress, f.attribution, f.retention, f.deadline = "0.0.0.0", connect.Eventual, connect.DefaultRetention, credential.Settling
@@ -54,6 +59,8 @@ func (f *mintFlags) Bind(flags *pflag.FlagSet) {
 	flags.Var(cli.Duration{Value: &f.deadline, Least: time.Second}, "attribution-deadline", "how long an operation stays Pending without its audit event before it is reported as Unattributed")
 	flags.Var(cli.Duration{Value: &f.shutdownDelay, Least: 0}, "shutdown-delay", "how long to keep serving after SIGTERM while reporting not ready")
 	flags.Var(cli.Text{Value: &f.attribution, Check: cli.OneOf(connect.Eventual, connect.Strict, connect.ExceptImpersonated)}, "attribution", "eventual: change the password at once and attribute it afterwards; strict: wait until the audit log records the request, and refuse impersonated requests; strict-except-impersonated: also accept impersonated requests, and attribute them afterwards")
+	f.strictTimeout = defaultStrictTimeout
+	flags.Var(cli.Duration{Value: &f.strictTimeout, Least: time.Second}, "strict-timeout", "how long a change waits for its audit event in the strict modes before it gets 503; at most "+maxStrictTimeout.String())
 	flags.BoolVar(&f.metricsUserNames, "metrics-user-names", false, "label each credential's metric with the user who last changed its password; anyone who can read the metrics sees the names")
 	f.bindDeprecated(flags)
 }
@@ -63,6 +70,7 @@ func (f *mintFlags) Validate() error {
 		cli.Unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are needed: kube-apiserver calls the credentials API over TLS"),
 		cli.Unless(f.deadline <= f.retention, "--attribution-deadline must not exceed --retention"),
 		cli.Unless(!slices.Contains(f.frontProxyNames, ""), "--front-proxy-names must not contain an empty name"),
+		cli.Unless(f.strictTimeout <= maxStrictTimeout, "--strict-timeout: must be at most "+maxStrictTimeout.String()),
 		f.validateDeprecated(),
 	)
 }
@@ -101,7 +109,7 @@ func (f *mintFlags) witness(log credential.Receptions) (*credential.Witness, err
 	case log == nil:
 		return nil, fmt.Errorf("--attribution=%s requires --nats, which delivers the audit events", f.attribution)
 	}
-	return &credential.Witness{Log: log, Patience: patience, Impersonated: f.attribution == connect.ExceptImpersonated}, nil
+	return &credential.Witness{Log: log, Patience: f.strictTimeout, Impersonated: f.attribution == connect.ExceptImpersonated}, nil
 }
 
 // parts are the caches of the mint server and the server.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,11 +32,26 @@ var buildInfoMetric = prometheus.GaugeOpts{
 // A runtime is what the parts of a process share: where they log, count and are stopped.
 type runtime struct {
 	connect.Session
-	leader leaderFlags
+	leader    leaderFlags
+	readiness *atomic.Pointer[func() error] // behind /readyz
 }
 
 func newRuntime(level slog.Level) runtime {
-	return runtime{Session: connect.NewSession(level), leader: defaultLeaderFlags}
+	return runtime{Session: connect.NewSession(level), leader: defaultLeaderFlags, readiness: &atomic.Pointer[func() error]{}}
+}
+
+func (p runtime) setReadiness(check func() error) { p.readiness.Store(&check) }
+
+// serveReadiness responds with 404 in a process that has no readiness check.
+func (p runtime) serveReadiness(w http.ResponseWriter, r *http.Request) {
+	check := p.readiness.Load()
+	if check == nil {
+		http.NotFound(w, r)
+	} else if err := (*check)(); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	} else {
+		fmt.Fprintln(w, "ok")
+	}
 }
 
 // A part runs until ctx is done, drains, and returns nil, or the error that ended it.
@@ -93,6 +109,11 @@ func running(c *cobra.Command, compose func(context.Context, runtime) ([]part, e
 }
 
 func (p runtime) run(ctx context.Context, parts []part) error {
+	defer p.Log.Info("stopped")
+	return runParts(ctx, parts)
+}
+
+func runParts(ctx context.Context, parts []part) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, run := range parts {
 		group.Go(func() error {
@@ -102,15 +123,14 @@ func (p runtime) run(ctx context.Context, parts []part) error {
 			return nil
 		})
 	}
-	err := group.Wait()
-	p.Log.Info("stopped")
-	return err
+	return group.Wait()
 }
 
 func (p runtime) serveMetrics(address string) part {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(p.Registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /readyz", p.serveReadiness)
 	return p.serve("metrics", "--metrics-address", address, mux)
 }
 

@@ -18,9 +18,12 @@ import (
 // streamService names the Service of the built-in stream, and is the prefix of its Secrets.
 const streamService = "mintlog-stream"
 
+var peerCertificate = Serving{Secret: streamPeerName, Hosts: []string{streamPeerName}}
+
 func streamKeysCommand() *cobra.Command {
 	var kubernetes connect.ClusterFlags
 	var users []string
+	var hasPeers bool
 	options := CertificateOptions{Now: time.Now}
 	c := &cobra.Command{
 		Use:   "stream-keys",
@@ -37,6 +40,9 @@ that are due. It never replaces an nkey.`,
 				return err
 			}
 			options.Client = cluster.Client
+			if hasPeers {
+				options.Serving = []Serving{peerCertificate}
+			}
 			updated, err := ensureStreamKeys(c.Context(), options, users)
 			for _, object := range updated {
 				fmt.Fprintln(c.OutOrStdout(), object, "updated")
@@ -47,6 +53,7 @@ that are due. It never replaces an nkey.`,
 	kubernetes.Bind(c.Flags())
 	c.Flags().StringVar(&options.Namespace, "namespace", "mintlog", "namespace of the Secrets")
 	c.Flags().StringSliceVar(&users, "users", nil, "users of deploy/nats/accounts.conf, in lower case")
+	c.Flags().BoolVar(&hasPeers, "peers", false, "also fill "+streamPeerName+", by which the servers of a cluster or a move authenticate each other")
 	return cli.NoArguments(c)
 }
 
@@ -87,9 +94,14 @@ func ensureStreamKeys(ctx context.Context, o CertificateOptions, users []string)
 	note(streamService+"-users", changed)
 	// localhost is for kubectl port-forward.
 	serving := Serving{Secret: streamService + "-tls", Hosts: []string{streamService + "." + o.Namespace + ".svc", "localhost"}}
-	changed, err = o.serving(ctx, ca, serving)
-	note(serving.Secret, changed && err == nil)
-	return updated, err
+	for _, certificate := range append([]Serving{serving}, o.Serving...) {
+		changed, err := o.serving(ctx, ca, certificate)
+		if err != nil {
+			return updated, err
+		}
+		note(certificate.Secret, changed)
+	}
+	return updated, nil
 }
 
 // update stores a Secret if edit changes its data.

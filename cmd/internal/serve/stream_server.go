@@ -18,6 +18,7 @@ import (
 
 type streamServerFlags struct {
 	storage                      connect.StreamFlags
+	peers                        streamPeerFlags
 	address                      string
 	certFile, keyFile, usersFile string
 	noArchive                    bool
@@ -29,13 +30,15 @@ func streamServerCommand() *cobra.Command {
 		Use:   "stream-server",
 		Short: "Serve the embedded stream to the other components",
 		Long: `stream-server serves the stream of "mintlog all" over TLS, with the permissions
-of deploy/nats/accounts.conf.`,
+of deploy/nats/accounts.conf. With --routes, it is one of three servers of a
+JetStream cluster. /readyz on --metrics-address reports whether it can serve.`,
 		Example: `  mintlog stream-server --tls-cert-file tls.crt --tls-private-key-file tls.key --users-file users.json`,
 	}, f.parts, f)
 }
 
 func (f *streamServerFlags) Bind(flags *pflag.FlagSet) {
 	f.storage.BindEmbedded(flags)
+	f.peers.Bind(flags)
 	flags.Var(cli.Text{Value: &f.address, Check: cli.IsAddress}, "address", "address to listen on")
 	flags.Var(cli.Text{Value: &f.certFile, Check: cli.IsFile}, "tls-cert-file", "serving certificate, PEM; reloaded when the file changes")
 	flags.Var(cli.Text{Value: &f.keyFile, Check: cli.IsFile}, "tls-private-key-file", "key of the serving certificate, PEM")
@@ -48,6 +51,7 @@ func (f *streamServerFlags) Validate() error {
 		cli.Unless(f.address != "", "--address is required"),
 		cli.Unless(f.certFile != "" && f.keyFile != "", "--tls-cert-file and --tls-private-key-file are required"),
 		cli.Unless(f.usersFile != "", "--users-file is required"),
+		f.peers.Validate(),
 	)
 }
 
@@ -64,11 +68,39 @@ func (f *streamServerFlags) parts(ctx context.Context, p runtime) ([]part, error
 		return nil, errors.New("--users-file: must be a JSON object that maps users to public nkeys")
 	}
 	f.storage.Listener = listener
+	if f.storage.Peers, err = f.peers.peers(); err != nil {
+		return nil, err
+	}
+	p.watchExpiry("stream", f.certFile, first)
+	if f.storage.Peers == nil {
+		return f.open(ctx, p)
+	}
+	p.watchExpiry("stream-peer", f.peers.certificateFile(), first)
+	// Waiting for peers can take any time, and /healthz must respond meanwhile.
+	p.setReadiness(func() error { return errors.New("waiting for other servers; see the log") })
+	return []part{func(ctx context.Context) error {
+		parts, err := f.open(ctx, p)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return runParts(ctx, parts)
+	}}, nil
+}
+
+func (f *streamServerFlags) open(ctx context.Context, p runtime) ([]part, error) {
 	s, err := f.storage.Make(ctx, p.Session)
 	if err != nil {
 		return nil, err
 	}
-	p.watchExpiry("stream", f.certFile, first)
+	p.setReadiness(s.Ready)
+	idle := []part{func(ctx context.Context) error { <-ctx.Done(); return nil }}
+	if f.peers.handOver {
+		p.Log.Info("handing over the stream", "address", f.address)
+		return idle, nil
+	}
 	p.Log.Info("serving the stream", "address", f.address)
 	if f.noArchive {
 		return disableArchive(p, s), nil
@@ -76,7 +108,7 @@ func (f *streamServerFlags) parts(ctx context.Context, p runtime) ([]part, error
 	if err := openUnarchivedGaps(ctx, s); err != nil {
 		return nil, err
 	}
-	return []part{func(ctx context.Context) error { <-ctx.Done(); return nil }}, nil
+	return idle, nil
 }
 
 // certificate reads the files at each handshake. Connections are few and long-lived.

@@ -42,7 +42,7 @@ type streamFixture struct {
 func newStreamFixture(t *testing.T) *streamFixture {
 	f := &streamFixture{t: t, root: t.TempDir(), now: time.Now()}
 	client := fake.NewClientset()
-	for _, name := range append([]string{"ca", "tls", "users"}, streamUsers...) {
+	for _, name := range append([]string{"ca", "tls", "users", "peer"}, streamUsers...) {
 		require.NoError(t, client.Tracker().Add(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "mintlog", Name: "mintlog-stream-" + name}}))
 	}
 	f.options = CertificateOptions{Client: client, Namespace: "mintlog", Now: func() time.Time { return f.now }}

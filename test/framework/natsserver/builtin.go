@@ -1,0 +1,124 @@
+package natsserver
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/nats-io/nkeys"
+	"k8s.io/client-go/util/cert"
+
+	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/wait"
+)
+
+// A BuiltIn is the built-in stream of mode parts, as one or three "mintlog stream-server" processes.
+type BuiltIn struct {
+	Servers []*process.Process
+	URLs    []string // of each server
+	Metrics []string // host and port of each server's metrics
+
+	directory string
+}
+
+// RunBuiltIn starts the servers with new keys in a directory, and waits until all are ready. The caller must call Kill.
+func RunBuiltIn(ctx context.Context, binary, directory string, servers int) (_ *BuiltIn, err error) {
+	b := &BuiltIn{directory: directory}
+	defer func() {
+		if err != nil {
+			b.Kill()
+		}
+	}()
+	if err := errors.Join(os.MkdirAll(directory, 0o700), b.writeCertificate(), b.writeUsers()); err != nil {
+		return nil, err
+	}
+	addresses := make([]string, 3*servers)
+	for i := range addresses {
+		if addresses[i], err = process.FreeAddress(); err != nil {
+			return nil, err
+		}
+	}
+	clients, metrics, routes := addresses[:servers], addresses[servers:2*servers], addresses[2*servers:]
+	for i := range servers {
+		name := fmt.Sprint("stream-server-", i)
+		arguments := []string{
+			"stream-server", "--state=" + b.path(name), "--address=" + clients[i], "--metrics-address=" + metrics[i],
+			"--users-file=" + b.path("users.json"), "--tls-cert-file=" + b.path("tls.crt"), "--tls-private-key-file=" + b.path("tls.key"),
+		}
+		if servers > 1 {
+			arguments = append(arguments, "--peer-tls-dir="+directory, "--routes="+strings.Join(routes, ","), fmt.Sprint("--route-index=", i), "--route-address="+routes[i])
+		}
+		server, err := process.Start(ctx, process.Options{Name: name, Path: binary, Arguments: arguments, LogFile: b.path(name + ".log"), Ready: process.Listens(metrics[i])})
+		if err != nil {
+			return nil, err
+		}
+		b.Servers, b.URLs = append(b.Servers, server), append(b.URLs, "tls://"+clients[i])
+	}
+	b.Metrics = metrics
+	return b, b.AwaitReady(ctx)
+}
+
+// AwaitReady waits until every server passes the chart's readiness probe.
+func (b *BuiltIn) AwaitReady(ctx context.Context) error {
+	for _, address := range b.Metrics {
+		if err := wait.Until(ctx, process.Answers(http.DefaultClient, "http://"+address+"/readyz")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Kill ends all servers.
+func (b *BuiltIn) Kill() {
+	for _, server := range b.Servers {
+		server.Kill()
+	}
+}
+
+// URL lists all servers, in place of the chart's Service.
+func (b *BuiltIn) URL() string { return strings.Join(b.URLs, ",") }
+
+// CAFile is what clients must trust.
+func (b *BuiltIn) CAFile() string { return b.path("ca.crt") }
+
+// NKeyFile is the seed of a user of accounts.conf, in lower case.
+func (b *BuiltIn) NKeyFile(user string) string { return b.path(user + ".nk") }
+
+// Flags connect a component as a user.
+func (b *BuiltIn) Flags(user string) []string {
+	return []string{"--nats=" + b.URL(), "--nats-nkey-file=" + b.NKeyFile(user), "--nats-ca-file=" + b.CAFile()}
+}
+
+func (b *BuiltIn) path(name string) string { return filepath.Join(b.directory, name) }
+
+// writeCertificate writes one certificate for clients and peers, followed by its CA.
+func (b *BuiltIn) writeCertificate() error {
+	chain, key, err := cert.GenerateSelfSignedCertKey("mintlog-stream-peer", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(b.path("tls.crt"), chain, 0o600), os.WriteFile(b.CAFile(), chain, 0o600), os.WriteFile(b.path("tls.key"), key, 0o600))
+}
+
+func (b *BuiltIn) writeUsers() error {
+	users := map[string]string{}
+	for _, user := range []string{"mint", "ingest", "projector", "archiver", "doctor"} {
+		pair, err := nkeys.CreateUser()
+		if err != nil {
+			return err
+		}
+		seed, seedErr := pair.Seed()
+		users[user], err = pair.PublicKey()
+		if err := errors.Join(seedErr, err, os.WriteFile(b.NKeyFile(user), seed, 0o600)); err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(users)
+	return errors.Join(err, os.WriteFile(b.path("users.json"), text, 0o600))
+}
