@@ -56,6 +56,7 @@ func TestAnEvictionLeavesOneOfThePodsThatKubeAPIServerCalls(t *testing.T) {
 	}
 	f("large", "mint") // ingest is a DaemonSet, which a drain leaves alone
 	f("webhook", "ingest", "mint")
+	f("replicated", "mint", "stream")
 	f("small")
 	f("small-webhook")
 }

@@ -145,6 +145,7 @@ func TestMintlogTakesTheArgumentsOfEveryContainer(t *testing.T) {
 			}
 			// --help ends it behind the parsing of flags. What is mounted has to be there.
 			here := regexp.MustCompile("=/etc/mintlog/.*").ReplaceAllString(strings.Join(w.pod.Containers[0].Args, "\n"), "="+values)
+			here = strings.NewReplacer("-dir="+values, "-dir="+chartFolder(), "$(POD_INDEX)", "0").Replace(here)
 			out, err := run(t, "mintlog", append(strings.Split(here, "\n"), "--help")...)
 			assert.NoError(t, err, "%s %s: %s", name, w.name, out)
 		}
@@ -161,6 +162,8 @@ func TestAPodIsServedByWhatIsMadeForIt(t *testing.T) {
 			want = []string{"mintlog"}
 		} else if name == "production" {
 			want = append([]string{"mintlog"}, want[:len(want)-1]...)
+		} else if name == "replicated" {
+			want[len(want)-1] = "mintlog-stream"
 		} else if name == "large" {
 			want = slices.Insert(want, 4, "mintlog-page")
 		}

@@ -137,6 +137,11 @@ tls:
 stream:
   # URL of an external NATS, such as `tls://nats.nats:4222`, instead of the built-in stream. Requires `victorialogs.url`.
   url: ""
+  # Servers of the built-in stream in mode `parts`: 1, or 3 for a cluster that survives the loss of a node. Three need
+  # three nodes, and a volume of `all.storage` each.
+  servers: 1
+  # Set while you change `servers` on an existing installation. The previous servers keep running and hand over their data.
+  moving: false
   # During a move to `url`, keep the projector and the archiver on the built-in stream.
   drain: false
   # Additional arguments for `mintlog stream-server`.
@@ -272,7 +277,7 @@ all:
   resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 1Gi}}
   # The volume with the stream and, in mode `all`, the checkpoint and the signing key.
   storage:
-    # Volume size. The default stream sizes need 6.1 GiB. To increase it, expand the claim `state-mintlog-0` first.
+    # Volume size. The default stream sizes need 6.1 GiB. To increase it, expand the claims first.
     size: 10Gi
     # Storage class. Defaults to the cluster's default, and cannot be changed later.
     storageClassName: ""

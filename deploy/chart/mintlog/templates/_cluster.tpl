@@ -67,21 +67,21 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{/* True if a Job fills that Secret: without cluster access, or while the volume may have the key of mode "all". */}}
 {{- define "mintlog.jobProvidesSigningKey" -}}
 {{- $hasKey := dig "data" "key" "" (lookup "v1" "Secret" .Release.Namespace "mintlog-archive-key") }}
-{{- $hasVolume := and (include "mintlog.hasBuiltInStream" .) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "state-mintlog-0") }}
+{{- $hasVolume := and (include "mintlog.hasSingleStreamServer" .) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "state-mintlog-0") }}
 {{- $mayImport := and $hasVolume (not $hasKey) }}
 {{- if and (include "mintlog.providesSigningKey" .) (or $mayImport (not (include "mintlog.hasClusterAccess" .))) }}yes{{ end }}
 {{- end -}}
 
 {{/* The size for volumeClaimTemplates, which are immutable: an existing StatefulSet keeps its own, and the claim is expanded
-     instead. (dict "root" $ "live" $statefulSet) */}}
+     instead. (dict "root" $ "live" $statefulSet "claim" "state-mintlog-0") */}}
 {{- define "mintlog.claimTemplateSize" -}}
 {{- $size := .root.Values.all.storage.size }}
 {{- if .live }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace "state-mintlog-0" }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace .claim }}
 {{- $template := (first .live.spec.volumeClaimTemplates).spec.resources.requests.storage }}
 {{- $current := dig "spec" "resources" "requests" "storage" $template $claim }}
 {{- if not (has (include "mintlog.bytes" $size) (list (include "mintlog.bytes" $template) (include "mintlog.bytes" $current))) }}
-{{- fail (printf `all.storage.size must match the existing volume (%s). To expand it, first run: kubectl patch pvc state-mintlog-0 --namespace %s --patch '{"spec":{"resources":{"requests":{"storage":"%s"}}}}'` $current .root.Release.Namespace $size) }}
+{{- fail (printf `all.storage.size must match the existing volume (%s). To expand it, first run: kubectl patch pvc %s --namespace %s --patch '{"spec":{"resources":{"requests":{"storage":"%s"}}}}'` $current .claim .root.Release.Namespace $size) }}
 {{- end }}
 {{- $size = $template }}
 {{- end }}

@@ -82,6 +82,8 @@ labels:
 {{- $annotations := deepCopy (.root.Values.podAnnotations | default dict) }}
 {{- if and (eq .part "all") (include "mintlog.hasBuiltInStream" .root) }}
 {{- $annotations = merge $annotations (dict "config.linkerd.io/opaque-ports" "4222") }}
+{{- else if eq .part "stream" }}
+{{- $annotations = merge $annotations (dict "config.linkerd.io/opaque-ports" "4222,6222") }}
 {{- end }}
 {{- with $annotations }}
 annotations: {{ toJson . }}
@@ -94,12 +96,19 @@ topologySpreadConstraints:
   - maxSkew: 1
     topologyKey: kubernetes.io/hostname
     whenUnsatisfiable: ScheduleAnyway
+    # The pods of the previous revision are about to go, so they must not count.
+    matchLabelKeys: [pod-template-hash]
+    nodeTaintsPolicy: Honor
     labelSelector:
       matchLabels:
         {{- include "mintlog.selector" . | nindent 8 }}
 {{- end -}}
 
 {{- define "mintlog.env" -}}
+{{- if .podIndex }}
+- name: POD_INDEX
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+{{- end }}
 {{- if .root.Values.authorities.configMap }}
 - {name: MINTLOG_CA_DIR, value: /etc/mintlog/authorities}
 {{- end }}

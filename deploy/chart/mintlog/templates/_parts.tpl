@@ -5,6 +5,10 @@
 {{ include "mintlog.houseArguments" .root }}
 {{ include "mintlog.apiArguments" .root }}
 - --shutdown-delay={{ .root.Values.mint.shutdownDelay }}
+{{- if and (include "mintlog.usesBuiltInStream" .) (include "mintlog.isStreamReplicated" .root) }}
+{{- /* Long enough for the stream to change its leader when a server is evicted. */}}
+- --strict-timeout=8s
+{{- end }}
 {{- if include "mintlog.mintReadsStream" .root }}
 {{ include "mintlog.natsArguments" . }}
 {{- end }}

@@ -11,7 +11,7 @@
 {{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts") (hasKey $values "hostNetwork")) }}
 {{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
 {{- end }}
-{{- if not (hasKey $values.stream "drain") }}
+{{- if not (and (hasKey $values.stream "servers") (hasKey $values.stream "moving") (hasKey $values.stream "drain")) }}
 {{- include "mintlog.addDefaults" (dict "values" $values.stream "defaults" $defaults.stream) }}
 {{- end }}
 {{- $_ := set $values "mode" (coalesce $values.mode $values.shape (empty $values.stream.url | ternary "all" "parts")) }}
@@ -34,6 +34,12 @@
 {{- end }}
 {{- if and $values.stream.drain (not $values.stream.url) }}
 {{- fail "stream.drain requires stream.url" }}
+{{- end }}
+{{- if and (ne (int $values.stream.servers) 1) (ne $values.mode "parts") }}
+{{- fail "stream.servers: 3 requires mode parts" }}
+{{- end }}
+{{- if and $values.stream.moving (not (include "mintlog.hasBuiltInStream" .)) }}
+{{- fail "stream.moving requires mode parts and the built-in stream" }}
 {{- end }}
 {{- if and (include "mintlog.hasBuiltInStream" .) (has .Release.Namespace $values.enrolledNamespaces) }}
 {{- fail "enrolledNamespaces must not include mintlog's own namespace, where the mint server could then read every key of the stream: use enrolledAccounts" }}

@@ -1,5 +1,5 @@
 {{- include "mintlog.values" . }}
-{{- if or (eq .Values.mode "all") (include "mintlog.hasBuiltInStream" .) }}
+{{- if or (eq .Values.mode "all") (include "mintlog.hasSingleStreamServer" .) }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
 {{- /* The selector is immutable, so the pod has the component label "all" also when it runs only the stream. */}}
@@ -61,7 +61,7 @@ spec:
       {{- include "mintlog.podMetadata" $part | nindent 6 }}
     spec:
       {{- if eq .Values.mode "parts" }}
-      {{- include "mintlog.streamPod" . | nindent 6 }}
+      {{- include "mintlog.streamPod" (dict "root" . "clustered" false) | nindent 6 }}
       {{- else }}
       {{- include "mintlog.pod" $part | nindent 6 }}
       {{- include "mintlog.placeAll" . | nindent 6 }}
@@ -116,5 +116,5 @@ spec:
         {{- with .Values.all.storage.storageClassName }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ include "mintlog.claimTemplateSize" (dict "root" . "live" $live) }}}}
+        resources: {requests: {storage: {{ include "mintlog.claimTemplateSize" (dict "root" . "live" $live "claim" "state-mintlog-0") }}}}
 {{- end }}

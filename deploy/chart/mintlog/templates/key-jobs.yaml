@@ -31,7 +31,12 @@ subjects: {{ $subjects }}
 {{- range concat (list "ca" "tls" "users") $users }}
 {{- $secrets = append $secrets (printf "mintlog-stream-%s" .) }}
 {{- end }}
-{{- $_ := set $jobs "stream-keys" (include "mintlog.keyJob" (dict "root" . "arguments" (list "stream-keys" (printf "--users=%s" (join "," $users))))) }}
+{{- $arguments := list "stream-keys" (printf "--users=%s" (join "," $users)) }}
+{{- if include "mintlog.hasStreamCluster" . }}
+{{- $secrets = append $secrets "mintlog-stream-peer" }}
+{{- $arguments = append $arguments "--peers" }}
+{{- end }}
+{{- $_ := set $jobs "stream-keys" (include "mintlog.keyJob" (dict "root" . "arguments" $arguments)) }}
 {{- end }}
 {{- range $secrets }}
 ---
@@ -57,7 +62,7 @@ spec:
 {{- if include "mintlog.jobProvidesSigningKey" . }}
 {{- $secrets = append $secrets "mintlog-archive-key" }}
 {{- $job := dict "root" . "arguments" (list "signing-key") }}
-{{- if include "mintlog.hasBuiltInStream" . }}
+{{- if include "mintlog.hasSingleStreamServer" . }}
 {{- $job = dict "root" . "arguments" (list "signing-key" "--import=/var/lib/mintlog/archive.key") "readsVolume" true }}
 {{- end }}
 {{- $_ := set $jobs "signing-key" (include "mintlog.keyJob" $job) }}

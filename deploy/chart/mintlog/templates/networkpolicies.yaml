@@ -82,7 +82,8 @@ metadata:
   labels:
     {{- include "mintlog.labels" (dict "root" . "part" "network") | nindent 4 }}
 spec:
-  podSelector: {matchLabels: {{ include "mintlog.selector" (dict "root" . "part" "all") | fromYaml | toJson }}}
+  {{- $servers := dict "matchLabels" $pods "matchExpressions" (list (dict "key" "app.kubernetes.io/component" "operator" "In" "values" (list "all" "stream"))) }}
+  podSelector: {{ toJson $servers }}
   policyTypes: [Ingress]
   ingress:
     - ports: [{protocol: TCP, port: stream}]
@@ -93,6 +94,10 @@ spec:
             matchLabels: {{ toJson $pods }}
             matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: {{ toJson $clients }}}]
       {{- end }}
+    {{- if include "mintlog.hasStreamCluster" . }}
+    - ports: [{protocol: TCP, port: routes}, {protocol: TCP, port: stream}]
+      from: [{podSelector: {{ toJson $servers }}}]
+    {{- end }}
 {{- end }}
 {{- with .Values.networkPolicies.stream }}
 {{- if .podLabels }}

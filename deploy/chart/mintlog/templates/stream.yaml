@@ -1,5 +1,7 @@
 {{- include "mintlog.values" . }}
+{{- include "mintlog.checkStreamMove" . }}
 {{- if include "mintlog.hasBuiltInStream" . }}
+{{- $isReplicated := not (empty (include "mintlog.isStreamReplicated" .)) }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +13,24 @@ metadata:
   annotations: {config.linkerd.io/opaque-ports: "4222"}
 spec:
   selector:
+    {{- include "mintlog.selector" (dict "root" . "part" (ternary "stream" "all" $isReplicated)) | nindent 4 }}
+  ports:
+    - {name: stream, port: 4222, targetPort: stream, appProtocol: tcp}
+{{- if and $isReplicated .Values.stream.moving }}
+---
+# The cluster takes the streams of the single server from here.
+apiVersion: v1
+kind: Service
+metadata:
+  name: mintlog-stream-previous
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "mintlog.labels" (dict "root" . "part" "stream") | nindent 4 }}
+  annotations: {config.linkerd.io/opaque-ports: "4222"}
+spec:
+  selector:
     {{- include "mintlog.selector" (dict "root" . "part" "all") | nindent 4 }}
   ports:
     - {name: stream, port: 4222, targetPort: stream, appProtocol: tcp}
+{{- end }}
 {{- end }}
