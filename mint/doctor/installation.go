@@ -19,7 +19,7 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 	if len(c.pods) == 0 {
 		return []Finding{skipped("mintlog has no pods in the namespace " + d.Identities.Namespace + ": its components run elsewhere")}
 	}
-	var findings []Finding
+	findings := judgeStuckPods(c.pods, d.now())
 	versions := map[string]bool{}
 	active := slices.DeleteFunc(slices.Clone(c.pods), func(p corev1.Pod) bool {
 		return p.Status.Phase == corev1.PodSucceeded || p.DeletionTimestamp != nil
@@ -31,7 +31,7 @@ func (d *Doctor) lookAtPods(_ context.Context, c *cluster) []Finding {
 		}) {
 			continue
 		}
-		findings = append(findings, fail(fmt.Sprintf("kubectl --namespace %s describe pod %s", p.Namespace, p.Name), "the pod %s is not ready (%s)", p.Name, p.Status.Phase))
+		findings = append(findings, unreadyPod(p))
 	}
 	if len(versions) > 1 {
 		findings = append(findings, warn("apply the chart again, or check what blocks the rollout", "pods of several versions run: %s", some(slices.Collect(maps.Keys(versions)))))

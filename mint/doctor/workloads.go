@@ -94,7 +94,7 @@ func (d *Doctor) checkPods(ctx context.Context, c *cluster) []Finding {
 	if len(findings) > 0 && len(c.pods) == 0 {
 		return findings
 	}
-	return append(findings, d.lookAtPods(ctx, c)...)
+	return slices.Concat(findings, d.lookAtPods(ctx, c), d.checkSharedNodes(ctx, c.pods))
 }
 
 // checkMountedSecrets reports deleted Secrets that a running pod needs for its next start. It reads only their metadata.
