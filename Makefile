@@ -46,7 +46,7 @@ test-race: servers ## run the race detector on store, ingest, projector and mint
 	CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory \
 		./store/... ./ingest/... ./projector/... ./mint/informers
 
-test-cluster: ## test the chart in real pods on an isolated one-node cluster (needs root)
+test-cluster: ## test the chart in real pods on isolated clusters of one to four nodes (needs root)
 	@./test/tools/build.sh cluster
 	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
 

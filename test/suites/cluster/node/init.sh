@@ -3,9 +3,16 @@
 # and the kernel then removes every process, mount, link and firewall rule of the node.
 set -eu
 [ $$ = 1 ] || { echo "init.sh must be started by isolate.sh" >&2; exit 1; }
-export NODE_IP=10.244.0.1 SECOND_IP=10.244.0.254
+# A node of a cluster has a NUMBER and a ROLE, and the first one's directory in FIRST_STATE. A single node has number 0.
+export NUMBER=${NUMBER:-0} ROLE=${ROLE:-control-plane} SECOND_IP=10.244.0.254
+if [ "$NUMBER" = 0 ]; then
+  export NODE_IP=10.244.0.1 FIRST_IP=10.244.0.1
+  hostname mintlog-control-plane
+else
+  export NODE_IP=172.30.0.$NUMBER FIRST_IP=172.30.0.1
+  hostname "node-$NUMBER"
+fi
 
-hostname mintlog-control-plane
 mkdir -p "$STATE"/{lib,etc,etc.work,sysctl,home}
 mount -t tmpfs run /run
 mount --bind "$STATE/lib" /var/lib
@@ -14,7 +21,7 @@ mount -t overlay etc -o "lowerdir=/etc,upperdir=$STATE/etc,workdir=$STATE/etc.wo
 if [ ! -e "$STATE/etc/machine-id" ]; then # the first boot
   rm -rf /etc/{hosts,resolv.conf,machine-id,kubernetes,cni}
   : >/etc/resolv.conf
-  printf '127.0.0.1 localhost\n%s %s\n' $NODE_IP "$(hostname)" >/etc/hosts
+  printf '127.0.0.1 localhost\n%s %s\n' "$NODE_IP" "$(hostname)" >/etc/hosts
   openssl rand -hex 16 >/etc/machine-id
 fi
 
@@ -41,11 +48,22 @@ mount --make-rshared /
 
 # There is no default route and no link out. Both sysctls belong to this network namespace.
 ip link set lo up
-ip link add cni0 address 02:00:00:00:00:01 type bridge
-ip addr add $NODE_IP/24 dev cni0
-ip addr add $SECOND_IP/24 dev cni0
-ip link set cni0 up
-ip route add 10.96.0.0/16 dev cni0
+if [ "$NUMBER" = 0 ]; then
+  ip link add cni0 address 02:00:00:00:00:01 type bridge
+  ip addr add "$NODE_IP/24" dev cni0
+  ip addr add $SECOND_IP/24 dev cni0
+  ip link set cni0 up
+  ip route add 10.96.0.0/16 dev cni0
+else
+  echo yes >"$STATE/isolated"
+  read -r # until eth0 is connected to the cluster's bridge
+  ip addr add "$NODE_IP/24" dev eth0
+  ip link set eth0 up
+  for other in {1..9}; do
+    [ "$other" = "$NUMBER" ] || ip route add "10.244.$other.0/24" via "172.30.0.$other"
+  done
+  ip route add 10.96.0.0/16 dev eth0
+fi
 sysctl -q net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
 
 {

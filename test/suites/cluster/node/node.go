@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package node runs a one-node Kubernetes cluster with containerd, kubelet and kube-proxy for a test. The node has its own
-// namespaces and cgroups, has no route out, and changes no global sysctl. It requires root and cgroup v1.
+// Package node runs a Kubernetes cluster of one or several nodes with containerd, kubelet and kube-proxy for a test. Each
+// node has its own namespaces and cgroups, has no route out, and changes no global sysctl. It requires root and cgroup v1.
 package node
 
 import (
@@ -27,8 +27,9 @@ const (
 	secondIP        = "10.244.0.254"
 )
 
-// A Node is a running cluster.
+// A Node is a one-node cluster, or a node of a Cluster.
 type Node struct {
+	Name string   // in Kubernetes
 	Root string   // the repository root, where commands run
 	Home string   // $HOME of commands; the path is the same inside and outside the node
 	Env  []string // the environment of commands; tests may append to it
@@ -36,10 +37,25 @@ type Node struct {
 	state string
 	pid   string // of the node's PID 1
 	stop  func() error
+
+	exited  chan error
+	network *network // nil for a one-node cluster
+	number  int      // in the network, from 1
+	role    Role
 }
 
 // Start boots a node that stops when the test ends. If the test fails, the node's logs are kept.
 func Start(t testing.TB) *Node {
+	t.Helper()
+	n := newNode(t, "mintlog-control-plane")
+	n.Boot(t)
+	t.Cleanup(func() { n.describeFailure(t) })
+	n.importPause(t)
+	return n
+}
+
+// newNode returns a node that is powered off.
+func newNode(t testing.TB, name string) *Node {
 	t.Helper()
 	root, err := process.Root()
 	require.NoError(t, err)
@@ -50,7 +66,7 @@ func Start(t testing.TB) *Node {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, directory.Remove()) })
 
-	n := &Node{Root: root, Home: filepath.Join(directory.Path, "home"), state: directory.Path}
+	n := &Node{Name: name, Root: root, Home: filepath.Join(directory.Path, "home"), state: directory.Path}
 	n.Env = []string{
 		"PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH"), "HOME=" + n.Home, "LANG=C.UTF-8", "STATE=" + n.state,
 		"KUBECONFIG=/etc/kubernetes/admin.conf", "CONTAINERD_NAMESPACE=k8s.io", "CONTAINERD_ADDRESS=" + filepath.Join(n.state, "containerd.sock"),
@@ -60,16 +76,23 @@ func Start(t testing.TB) *Node {
 		n.PowerOff(t)
 		n.keepLogs(t)
 	})
-	n.Boot(t)
-	t.Cleanup(func() { n.describeFailure(t) })
-	n.Import(t, Image{Name: "localhost/pause:1", Entrypoint: []string{"/sleep", "infinity"}, Files: map[string]string{"/sleep": "/bin/sleep"}})
 	return n
 }
 
-// PowerOff kills every process of the node at once. Its files remain, including writes that were not synced.
+// importPause imports the image without which no pod starts.
+func (n *Node) importPause(t testing.TB) {
+	t.Helper()
+	n.Import(t, Image{Name: "localhost/pause:1", Entrypoint: []string{"/sleep", "infinity"}, Files: map[string]string{"/sleep": "/bin/sleep"}})
+}
+
+// PowerOff kills every process of the node at once. Its files remain, including writes that were not synced. Other nodes
+// see only silence: no connection is closed.
 func (n *Node) PowerOff(t testing.TB) {
 	t.Helper()
 	if n.stop != nil {
+		if n.network != nil {
+			assert.NoError(t, n.network.unplug(n))
+		}
 		assert.NoError(t, n.stop(), "the node did not stop cleanly")
 	}
 	n.stop, n.pid = nil, ""
@@ -78,7 +101,14 @@ func (n *Node) PowerOff(t testing.TB) {
 // Boot starts a node that is powered off. Pods return by themselves, and a second kube-apiserver does not.
 func (n *Node) Boot(t testing.TB) {
 	t.Helper()
+	n.powerOn(t)
+	n.awaitBoot(t)
+}
+
+func (n *Node) powerOn(t testing.TB) {
+	t.Helper()
 	require.NoError(t, os.RemoveAll(filepath.Join(n.state, "status")))
+	require.NoError(t, os.RemoveAll(filepath.Join(n.state, "isolated")))
 	log, err := os.Create(filepath.Join(n.state, "log", "init.log"))
 	require.NoError(t, err)
 	defer log.Close()
@@ -96,8 +126,20 @@ func (n *Node) Boot(t testing.TB) {
 		_ = pipe.Close() // already closed if the node has exited
 		return <-exited
 	}
+	n.exited = exited
+	if n.network == nil {
+		return
+	}
+	wait.True(t, func() bool { return len(exited) > 0 || n.read("isolated") != "" }, "the node has no namespaces")
+	require.NotEmpty(t, n.read("isolated"), "the node did not start:\n%s", n.read("log/init.log"))
+	require.NoError(t, n.network.plug(n))
+	_, err = fmt.Fprintln(pipe)
+	require.NoError(t, err)
+}
 
-	wait.True(t, func() bool { return len(exited) > 0 || n.read("status") != "" }, "the node is not ready")
+func (n *Node) awaitBoot(t testing.TB) {
+	t.Helper()
+	wait.True(t, func() bool { return len(n.exited) > 0 || n.read("status") != "" }, "the node is not ready")
 	require.Equal(t, "0", n.read("status"), "the node did not start:\n%s", n.read("log/init.log"))
 	pid, err := exec.Command("pgrep", "-P", n.read("unshare.pid")).Output()
 	require.NoError(t, err)
@@ -112,7 +154,7 @@ func (n *Node) read(name string) string {
 
 func (n *Node) describeFailure(t testing.TB) {
 	if t.Failed() {
-		out, _ := n.Try("kubectl get pods -A; kubectl get events -A --field-selector type=Warning --sort-by lastTimestamp | tail -15")
+		out, _ := n.Try("kubectl get pods -A -o wide; kubectl get events -A --field-selector type=Warning --sort-by lastTimestamp | tail -15")
 		t.Log("\n" + out)
 	}
 }
@@ -122,12 +164,12 @@ func (n *Node) keepLogs(t testing.TB) {
 		kept, err := os.MkdirTemp("", "mintlog-cluster-logs-")
 		require.NoError(t, err)
 		require.NoError(t, os.Rename(filepath.Join(n.state, "log"), filepath.Join(kept, "log")))
-		t.Log("server and pod logs are kept in", kept)
+		t.Log("server and pod logs of", n.Name, "are kept in", kept)
 	}
 }
 
 // Volume creates a 10Gi PersistentVolume without a storage class; the node has no provisioner. Like kind's volumes it is a
-// world-writable hostPath, to which kubelet applies no fsGroup.
+// world-writable hostPath on this node, to which kubelet applies no fsGroup.
 func (n *Node) Volume(t testing.TB, name string) {
 	t.Helper()
 	path := "/var/lib/volumes/" + name
@@ -136,7 +178,11 @@ func (n *Node) Volume(t testing.TB, name string) {
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: %s}
-spec: {capacity: {storage: 10Gi}, accessModes: [ReadWriteOnce], hostPath: {path: %s}}`, name, path))
+spec:
+  capacity: {storage: 10Gi}
+  accessModes: [ReadWriteOnce]
+  hostPath: {path: %s}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}`, name, path, n.Name))
 }
 
 // RestartAPIServer restarts kube-apiserver with additional flags. Several restarts in a row make the node NotReady.

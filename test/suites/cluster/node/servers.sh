@@ -5,6 +5,11 @@ set -eu
 conf=/etc/kubernetes
 pki=$conf/pki
 export KUBECONFIG=$conf/super-admin.conf
+pod_range='"subnet": "10.244.0.0/24", "rangeEnd": "10.244.0.253"'
+[ "$NUMBER" = 0 ] || pod_range="\"subnet\": \"10.244.$NUMBER.0/24\""
+
+# The first node runs etcd, the controllers and DNS.
+is_first() { [ "$NODE_IP" = "$FIRST_IP" ]; }
 
 start() {
   "$@" >>"/var/log/$1.log" 2>&1 &
@@ -17,7 +22,7 @@ configure() {
   : >$conf/apiserver.flags
   cat >/etc/cni/net.d/10.conflist <<END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "cni0", "isDefaultGateway": true,
- "hairpinMode": true, "ipam": {"type": "host-local", "subnet": "10.244.0.0/24", "rangeEnd": "10.244.0.253"}}]}
+ "hairpinMode": true, "ipam": {"type": "host-local", $pod_range}}]}
 END
   cat >$conf/containerd.toml <<END
 version = 2
@@ -54,20 +59,25 @@ cgroupDriver: cgroupfs
 failCgroupV1: false
 failSwapOn: false
 oomScoreAdj: 0
-clusterDNS: [$NODE_IP]
+clusterDNS: [$FIRST_IP]
 clusterDomain: cluster.local
 volumePluginDir: /var/lib/kubelet/volumeplugins
 imageGCHighThresholdPercent: 100 # a collected image cannot be pulled again
 evictionHard: {nodefs.available: "0%", imagefs.available: "0%", nodefs.inodesFree: "0%"}
 END
+  if ! is_first; then
+    mkdir -p $pki
+    cp "$FIRST_STATE"/etc/kubernetes/pki/{ca,front-proxy-ca,sa}.* $pki
+  fi
   for phase in certs kubeconfig; do kubeadm init phase $phase all --config $conf/kubeadm.yaml; done
+  [ "$ROLE" = control-plane ] || sed -i "s|https://$NODE_IP:|https://$FIRST_IP:|" $conf/*.conf
 }
 
 # kube-apiserver has kubeadm's flags and the quickstart's audit flags. When it exits it restarts with apiserver.flags added.
 supervise_apiserver() {
   while :; do
     mapfile -t extra <$conf/apiserver.flags
-    start kube-apiserver --advertise-address="$NODE_IP" --bind-address="$NODE_IP" --etcd-servers=http://127.0.0.1:2379 --allow-privileged \
+    start kube-apiserver --advertise-address="$NODE_IP" --bind-address="$NODE_IP" --etcd-servers="http://$FIRST_IP:2379" --allow-privileged \
       --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --service-cluster-ip-range=10.96.0.0/16 \
       --client-ca-file=$pki/ca.crt --tls-cert-file=$pki/apiserver.crt --tls-private-key-file=$pki/apiserver.key \
       --kubelet-client-certificate=$pki/apiserver-kubelet-client.crt --kubelet-client-key=$pki/apiserver-kubelet-client.key \
@@ -83,37 +93,48 @@ supervise_apiserver() {
   done
 }
 
-# Pods resolve Services that have a cluster IP. The node itself resolves none, like a real node.
-publish_services() {
+# publish_names RESOURCE TEMPLATE: pods resolve the names that the template prints. The node itself resolves none, like a real node.
+publish_names() {
   while :; do
-    kubectl get services -A --watch -o jsonpath='{.metadata.name}.{.metadata.namespace}.svc.cluster.local {.spec.clusterIP}{"\n"}' |
+    kubectl get "$1" -A --watch -o go-template="$2" |
       while read -r name address; do
-        [ "${address:-None}" != None ] || continue
-        echo "$address $name" >"/run/hosts/$name"
+        [ "$address" != None ] || continue
+        echo "$address $name.svc.cluster.local" >"/run/hosts/$name"
         kill -HUP "$(</run/dnsmasq.pid)"
       done || true
     sleep 2
   done
 }
 
+start_controllers() {
+  kubectl create clusterrolebinding kubeadm:cluster-admins --clusterrole cluster-admin --group kubeadm:cluster-admins --dry-run=client -o yaml |
+    kubectl apply -f -
+  start kube-controller-manager --kubeconfig=$conf/controller-manager.conf --leader-elect=false --secure-port=0 \
+    --use-service-account-credentials --root-ca-file=$pki/ca.crt --service-account-private-key-file=$pki/sa.key
+  start kube-scheduler --kubeconfig=$conf/scheduler.conf --leader-elect=false --secure-port=0
+  publish_names services '{{if .spec.clusterIP}}{{.metadata.name}}.{{.metadata.namespace}} {{.spec.clusterIP}}{{"\n"}}{{end}}' &
+  publish_names pods '{{if and .spec.subdomain .status.podIP}}{{.spec.hostname}}.{{.spec.subdomain}}.{{.metadata.namespace}} {{.status.podIP}}{{"\n"}}{{end}}' &
+}
+
 [ -e $KUBECONFIG ] || configure
 mkdir /run/hosts
 start containerd --config $conf/containerd.toml
-start etcd --data-dir /var/lib/etcd --unsafe-no-fsync
-start dnsmasq -k -C /dev/null -u root --pid-file= --no-resolv --no-hosts --local=/#/ --hostsdir=/run/hosts \
-  --listen-address="$NODE_IP" --bind-interfaces
-supervise_apiserver &
+if is_first; then
+  start etcd --data-dir /var/lib/etcd --unsafe-no-fsync --{listen,advertise}-client-urls="http://$FIRST_IP:2379"
+  start dnsmasq -k -C /dev/null -u root --pid-file= --no-resolv --no-hosts --local=/#/ --hostsdir=/run/hosts \
+    --listen-address="$NODE_IP" --bind-interfaces
+fi
+if [ "$ROLE" = control-plane ]; then
+  supervise_apiserver &
+fi
 until kubectl get --raw /readyz >/dev/null 2>&1; do sleep 1; done
-kubectl create clusterrolebinding kubeadm:cluster-admins --clusterrole cluster-admin --group kubeadm:cluster-admins --dry-run=client -o yaml |
-  kubectl apply -f -
-start kube-controller-manager --kubeconfig=$conf/controller-manager.conf --leader-elect=false --secure-port=0 \
-  --use-service-account-credentials --root-ca-file=$pki/ca.crt --service-account-private-key-file=$pki/sa.key
-start kube-scheduler --kubeconfig=$conf/scheduler.conf --leader-elect=false --secure-port=0
+if is_first; then
+  start_controllers
+fi
 start kubelet --config $conf/kubelet.yaml --kubeconfig $conf/kubelet.conf --node-ip "$NODE_IP"
 # The conntrack limit is global, so kube-proxy must leave it alone.
-start kube-proxy --kubeconfig $KUBECONFIG --proxy-mode iptables --cluster-cidr 10.244.0.0/24 --oom-score-adj 0 \
+start kube-proxy --kubeconfig $KUBECONFIG --proxy-mode iptables --cluster-cidr 10.244.0.0/16 --oom-score-adj 0 \
   --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
-publish_services &
 for condition in create condition=Ready; do kubectl wait "node/$(hostname)" --for $condition --timeout 3m; done
-kubectl label --overwrite node "$(hostname)" node-role.kubernetes.io/control-plane=
+[ "$ROLE" != control-plane ] || kubectl label --overwrite node "$(hostname)" node-role.kubernetes.io/control-plane=
 kubectl wait serviceaccount/default --for create --timeout 3m
