@@ -29,15 +29,21 @@ type load struct {
 	failures []string
 }
 
-func (i *installation) startLoad(t *testing.T, interval time.Duration, apiServers ...string) *load {
+// declareLoadAccounts creates the credentials load.u0, load.u1 and so on.
+func (i *installation) declareLoadAccounts(t *testing.T, count int) {
 	t.Helper()
 	var users []string
-	for n := range loadAccounts {
+	for n := range count {
 		users = append(users, fmt.Sprintf("u%d: {}", n))
 	}
 	i.Apply(t, "apiVersion: mintlog.github.io/v1alpha1\nkind: AccountSet\nmetadata: {name: load, namespace: tenant-demo}\n"+
 		"spec: {kind: Postgres, users: {"+strings.Join(users, ", ")+"}}")
 	i.do(t, "kubectl wait accountset/load --namespace tenant-demo --for condition=Ready --timeout 3m")
+}
+
+func (i *installation) startLoad(t *testing.T, interval time.Duration, apiServers ...string) *load {
+	t.Helper()
+	i.declareLoadAccounts(t, loadAccounts)
 	var clients []*http.Client
 	for n, server := range apiServers {
 		socket := filepath.Join(i.Home, fmt.Sprint("proxy", n))
