@@ -29,10 +29,10 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 	"github.com/mintlog/mintlog/test/framework/metrictest"
-	"github.com/mintlog/mintlog/test/framework/natsserver"
 	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/output"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/streamserver"
 	"github.com/mintlog/mintlog/test/framework/streamtest"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -358,7 +358,7 @@ func TestStreamFailover(t *testing.T) {
 	binary := need.Program(t, "mintlog")
 	need.Extended(t)
 	t.Parallel()
-	cluster, err := natsserver.RunBuiltIn(t.Context(), binary, t.TempDir(), 3)
+	cluster, err := streamserver.RunBuiltIn(t.Context(), binary, t.TempDir(), 3)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Kill)
 	connect := func(user string) *stream.Stream {

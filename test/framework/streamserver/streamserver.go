@@ -1,4 +1,5 @@
-package natsserver
+// Package streamserver runs the built-in stream for tests. The Fluent Bit module imports natsserver, which must not need client-go.
+package streamserver
 
 import (
 	"context"
