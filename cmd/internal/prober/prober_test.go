@@ -31,6 +31,10 @@ func TestProbeTimeouts(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
+		if r.Method != http.MethodPatch { // a lookup of the server's node
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
 		probe, _ := coverage.ProbeOf(&event.Event{
 			AuditID: r.Header.Get("Audit-ID"), Verb: "patch", RequestURI: r.RequestURI,
 			ObjectRef: &event.ObjectRef{Resource: "secrets", Namespace: "mintlog", Name: coverage.ProbeSecret},
