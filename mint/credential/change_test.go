@@ -328,7 +328,7 @@ func TestWhatKubeAPIServerSaysOfASecretThatItRefusesIsNotPassedOn(t *testing.T) 
 	for _, more := range [][]func(*call){nil, {dry}} {
 		f(metav1.StatusReasonInvalid, 422, 422, "nothing was written", more...)
 		f(metav1.StatusReasonRequestEntityTooLarge, 413, 422, "nothing was written", more...)
-		f(metav1.StatusReasonForbidden, 403, 403, "not enrolled", more...)
+		f(metav1.StatusReasonForbidden, 403, 403, "because the ValidatingAdmissionPolicy", more...)
 	}
 }
 
