@@ -210,7 +210,7 @@ func TestEveryShapeIsInstalledAndUninstallingTakesTheAPIAwayFirstAndNoApplicatio
 	release, err := i.InstallRelease(t.Context(), sandbox.TenantAcme, "Redis", "stays", map[string]any{})
 	require.NoError(t, err)
 	all := shapes(t)
-	for _, name := range []string{"default", "small", "small-webhook", "production", "webhook", "large"} {
+	for _, name := range []string{"default", "small", "small-webhook", "production", "webhook", "replicated", "large"} {
 		require.Contains(t, all, name)
 		i.install("--values", all[name])
 		require.ElementsMatch(t, names(workloads(t, render(t, "--values", all[name]))), i.workloads(), name)

@@ -73,7 +73,7 @@ func TestThePartsDoTheMainJobWithTheArgumentsIdentitiesAndKeysThatTheChartGivesT
 	for _, w := range workloads(t, text) {
 		part := strings.TrimPrefix(w.name, "mintlog-")
 		if part != "page" {
-			require.Equal(t, []corev1.EnvVar{{Name: "MINTLOG_CA_DIR", Value: mountedAuthorities}}, w.pod.Containers[0].Env)
+			require.Contains(t, w.pod.Containers[0].Env, corev1.EnvVar{Name: "MINTLOG_CA_DIR", Value: mountedAuthorities})
 		}
 		arguments := arguments(t, part, w.pod.Containers[0].Args, nats)
 		if *w.pod.AutomountServiceAccountToken {

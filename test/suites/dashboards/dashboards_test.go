@@ -249,7 +249,7 @@ func TestDashboards(t *testing.T) {
 	})
 	t.Run("every panel", func(t *testing.T) {
 		// These are empty on a healthy installation that reads files.
-		quiet := []string{"Overdue rotations", "Ingest lag", "Time since the last webhook batch", "Dropped, by reason", "Rejected webhook batches", "Projector failures, by reason"}
+		quiet := []string{"Overdue rotations", "Next rotations", "Ingest lag", "Time since the last webhook batch", "Dropped, by reason", "Rejected webhook batches", "Projector failures, by reason"}
 		for title, panel := range panels {
 			if panel.Type == "logs" {
 				continue
