@@ -15,7 +15,7 @@ import (
 func TestAuditorRole(t *testing.T) {
 	need.Tools(t)
 	t.Parallel()
-	const auditor = "auditor"
+	const auditor = "archive-auditor"
 	require.NoError(t, shared.AddUser(auditor))
 	credential := shared.application(t, "audited")
 	shared.mint(t, sandbox.Jane, credential)
