@@ -73,7 +73,12 @@ func TestThePartsDoTheMainJobWithTheArgumentsIdentitiesAndKeysThatTheChartGivesT
 	for _, w := range workloads(t, text) {
 		part := strings.TrimPrefix(w.name, "mintlog-")
 		if part != "page" {
-			require.Contains(t, w.pod.Containers[0].Env, corev1.EnvVar{Name: "MINTLOG_CA_DIR", Value: mountedAuthorities})
+			want := []corev1.EnvVar{{Name: "MINTLOG_CA_DIR", Value: mountedAuthorities}}
+			if part == "ingest" {
+				nodeName := &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "spec.nodeName"}}
+				want = append(want, corev1.EnvVar{Name: "MINTLOG_NODE_NAME", ValueFrom: nodeName})
+			}
+			require.Equal(t, want, w.pod.Containers[0].Env)
 		}
 		arguments := arguments(t, part, w.pod.Containers[0].Args, nats)
 		if *w.pod.AutomountServiceAccountToken {
