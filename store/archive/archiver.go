@@ -1,53 +1,19 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
-	"errors"
-	"fmt"
 	"log/slog"
-	"maps"
-	"math/rand/v2"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/store/archive/internal/deriver"
+	"github.com/mintlog/mintlog/store/archive/internal/writer"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
-)
-
-// Defaults and bounds of an Archiver.
-const (
-	defaultBatch = 2000
-	defaultWait  = time.Second
-	// defaultSettle is more than VictoriaLogs takes to write to disk: for a second it gathers, after five more a part is due, and
-	// it looks for such every five.
-	defaultSettle   = 15 * time.Second
-	defaultPatience = time.Hour
-
-	defaultVisible = 3 * time.Second // VictoriaLogs shows what it took after about one
-
-	// fresh is how old an event may be that cannot be in the archive yet but with one of the last batches. The stream itself
-	// knows again what it took within two minutes.
-	fresh = 30 * time.Second
-
-	maxBackoff = 30 * time.Second
-	// maxDelay is how long a batch that is missing again and again waits for its next look.
-	maxDelay = 10 * time.Minute
-	// callTimeout ends what an archive that hangs was asked.
-	callTimeout = 20 * time.Second
-	// keepInterval is how often the stream is told that a batch is still in hand.
-	keepInterval = 20 * time.Second
-	// A stopped archiver's batch is redelivered after handoverFactor times Visible, so that a slow insert is not repeated.
-	handoverFactor = 5
-	// retentionAge is how long VictoriaLogs' configuration is taken to be what it was.
-	retentionAge = 10 * time.Minute
 )
 
 // ArchiverOptions say from where an Archiver reads, where to it writes, and how patiently.
@@ -71,393 +37,49 @@ type ArchiverOptions struct {
 	Registerer prometheus.Registerer
 }
 
-// An Archiver brings the events of the stream into the archive, in sealed batches: first into the stream of batches, where
-// each has its place behind the others for good, and from there into VictoriaLogs until that has it all.
-type Archiver struct {
-	options ArchiverOptions
-	metrics *archiverMetrics
-	chain   *chain
-	probes  *watermarker
-	storing sync.Map // the IDs of the batches of change rows that are in hand
-
-	mu        sync.Mutex
-	retention retention // guarded by mu, as is the next
-	readAt    time.Time
-}
-
-type archiverMetrics struct {
-	inserted, found, acknowledged, unconfirmed, errors prometheus.Counter
-	held                                               *prometheus.GaugeVec
-	setAside                                           *prometheus.CounterVec
-}
-
-func newArchiverMetrics(registerer prometheus.Registerer) *archiverMetrics {
-	auto := promauto.With(registerer)
-	counter := func(name, help string) prometheus.Counter {
-		return auto.NewCounter(prometheus.CounterOpts{Name: "mintlog_archive_" + name, Help: help})
-	}
-	m := &archiverMetrics{
-		inserted:     counter("inserted_total", "Rows sent to VictoriaLogs: one per event and one seal per batch."),
-		acknowledged: counter("acknowledged_total", "Rows that were read back after VictoriaLogs had written them to disk."),
-		unconfirmed:  counter("unconfirmed_total", "Rows that were sent and not found when read back; each is retried."),
-		errors:       counter("errors_total", "Failed requests to VictoriaLogs or the stream; each is retried."),
-		found:        counter("found_total", "Events that were not sent because VictoriaLogs already had them."),
-		held: auto.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "mintlog_archive_held", Help: "Events that the archiver holds: for archiver-batches, sealed and waiting to be read back from VictoriaLogs; for the other consumers, waiting to be sealed.",
-		}, []string{"consumer"}),
-		setAside: auto.NewCounterVec(prometheus.CounterOpts{
-			Name: "mintlog_archive_set_aside_total", Help: "Events that could not be archived, by reason.",
-		}, []string{"reason"}),
-	}
-	for _, reason := range []string{reasonTooLong, reasonRetention, reasonUnconfirmed} { // so that the first increase is seen
-		m.setAside.WithLabelValues(reason)
-	}
-	for _, consumer := range append(slices.Clone(eventConsumers), stream.ArchiverBatches) {
-		m.held.WithLabelValues(string(consumer))
-	}
-	return m
-}
-
-var eventConsumers = []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents, stream.ArchiverAttempts}
-
-// Why an event is not archived.
-const (
-	reasonTooLong     = "too_long"
-	reasonRetention   = "retention"
-	reasonUnconfirmed = "unconfirmed"
-)
+// An Archiver signs the events of the stream, stores them in the archive, and derives their change rows.
+type Archiver struct{ writer *writer.Archiver }
 
 // NewArchiver returns an Archiver that Run starts.
 func NewArchiver(o ArchiverOptions) *Archiver {
-	o.Batch, o.Patience = cmp.Or(o.Batch, defaultBatch), cmp.Or(o.Patience, defaultPatience)
-	o.Wait, o.Visible, o.Settle = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Visible, defaultVisible), cmp.Or(o.Settle, defaultSettle)
-	o.Log, o.Deadline = cmp.Or(o.Log, slog.Default()), cmp.Or(o.Deadline, attribution.DefaultDeadline)
-	a := &Archiver{
-		options: o, metrics: newArchiverMetrics(o.Registerer),
-		chain: &chain{stream: o.Stream, cluster: o.Archive.cluster, key: o.Key, deriving: o.Own.Known()},
-	}
-	a.probes = newWatermarker(a)
-	return a
+	return &Archiver{writer.NewArchiver(writer.Options{
+		Archive: &o.Archive.rows, Stream: o.Stream, Key: o.Key, Own: o.Own, Deadline: o.Deadline,
+		Batch: o.Batch, Wait: o.Wait, Visible: o.Visible, Settle: o.Settle, Patience: o.Patience,
+		Log: o.Log, Registerer: o.Registerer,
+	})}
 }
 
 // Run archives events until ctx is done and then returns nil. While VictoriaLogs is down they stay in the stream.
 func (a *Archiver) Run(ctx context.Context) error {
-	// What an Archiver before this one sent in its last moment has to be visible before it is asked for.
-	sleep(ctx, a.options.Visible)
-	var running sync.WaitGroup
-	for _, consumer := range eventConsumers {
-		running.Go(func() { a.repeat(ctx, string(consumer), func() error { return a.seal(ctx, consumer) }) })
-	}
-	running.Go(func() {
-		a.repeat(ctx, string(stream.ArchiverBatches), func() error { return a.deliver(ctx, &running) })
-	})
-	running.Go(func() { a.archiveGaps(ctx) })
-	running.Go(func() { a.probes.run(ctx) })
-	if a.chain.deriving {
-		running.Go(func() { a.deriveChanges(ctx) })
-	}
-	running.Wait()
+	a.writer.Run(ctx, func(ctx context.Context) { deriver.Run(ctx, a.writer, a.writer.Options()) })
 	return nil
 }
 
-// repeat does the same again and again until ctx is done, after an error with a pause.
-func (a *Archiver) repeat(ctx context.Context, what string, do func() error) {
-	for failures := 0; ctx.Err() == nil; {
-		err := do()
-		if err == nil {
-			failures = 0
-			continue
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		failures++
-		a.metrics.errors.Inc()
-		a.options.Log.Warn("archiving", "what", what, "error", err)
-		sleep(ctx, backoff(failures))
-	}
+// Import seals batches of events as a new chain and inserts them. A batch that spans midnight UTC is split. Unlike an
+// Archiver it needs no stream, does not retry and does not read the rows back.
+func (a *Archive) Import(ctx context.Context, key ed25519.PrivateKey, batches ...[]event.Event) error {
+	return writer.Import(ctx, &a.rows, key, batches...)
 }
 
-// seal takes what a stream has, and acknowledges it when it is in batches. It retries instead of giving messages back:
-// the stream detects discarded ones by comparing its sequences with the number of deliveries.
-func (a *Archiver) seal(ctx context.Context, consumer stream.Consumer) error {
-	messages, err := a.options.Stream.Fetch(ctx, consumer, a.options.Batch, a.options.Wait)
-	if err != nil {
-		return fmt.Errorf("fetch: %w", err)
-	}
-	messages, probes := a.probes.split(messages)
-	defer a.probes.add(probes)
-	deliveries := make([]*stream.Delivery, len(messages))
-	for i, m := range messages {
-		deliveries[i] = &m.Delivery
-	}
-	held := a.metrics.held.WithLabelValues(string(consumer))
-	held.Set(float64(len(messages)))
-	defer held.Set(0)
-	holding, release := context.WithCancel(ctx)
-	defer release()
-	go keep(holding, deliveries...)
-	sealed := false
-	a.repeat(holding, string(consumer), func() error {
-		err := a.sealAll(ctx, messages)
-		if sealed = err == nil; sealed {
-			release()
-		}
-		return err
-	})
-	for _, m := range messages {
-		answer := m.Ack
-		if !sealed {
-			answer = func() error { return m.NakWithDelay(0) }
-		}
-		if err := answer(); err != nil {
-			a.options.Log.Warn("acknowledge", "sequence", m.Sequence, "error", err)
-		}
-	}
-	return nil
+// NewestSeals are those of all days up to where VictoriaLogs has everything, and the key that signed last; ErrNotFound if it
+// has nothing.
+func NewestSeals(ctx context.Context, s *stream.Stream) (Heads, ed25519.PublicKey, error) {
+	return writer.NewestSeals(ctx, s)
 }
 
-func (a *Archiver) sealAll(ctx context.Context, messages []*stream.Message) error {
-	messages = withoutReplayedCopies(messages)
-	recorded, err := a.recorded(ctx, messages)
-	if err != nil {
-		return err
-	}
-	found, bounds := len(recorded), a.bounds(ctx)
-	var entries []entry
-	var sealed []*event.Event
-	var rejected []*stream.Message
-	var setAside []func() // said when the others are kept: until then all come again
-	for _, m := range messages {
-		id := m.Event.Identity()
-		if recorded[id] {
-			continue
-		}
-		recorded[id] = true // the same event may have been published twice
-		if bounds.hasExpired(rowTime(&m.Event), time.Now()) {
-			continue // VictoriaLogs would have deleted it by now, so nothing is lost
-		}
-		e, reason := a.entry(id, &m.Event, bounds)
-		if reason != "" {
-			rejected = append(rejected, m)
-			setAside = append(setAside, func() {
-				a.metrics.setAside.WithLabelValues(reason).Inc()
-				a.options.Log.Error("an event is not archived", "reason", reason, "event", id, "received", m.Event.RequestReceivedTimestamp)
-			})
-			continue
-		}
-		entries, sealed = append(entries, e), append(sealed, &m.Event)
-	}
-	if err := a.chain.append(ctx, entries); err != nil {
-		return err
-	}
-	if a.chain.deriving && len(messages) < a.options.Batch { // in a backlog, raw rows come first
-		a.writeConclusive(ctx, sealed)
-	}
-	if err := a.recordRejected(ctx, rejected, bounds); err != nil {
-		return err
-	}
-	a.metrics.found.Add(float64(found))
-	for _, say := range setAside {
-		say()
-	}
-	return nil
+// NewestKey returns the key that signed the last batch, even if VictoriaLogs has not stored that batch yet. It returns
+// stream.ErrNotFound if nothing has been signed.
+func NewestKey(ctx context.Context, s *stream.Stream) (ed25519.PublicKey, error) {
+	return writer.NewestKey(ctx, s)
 }
 
-// withoutReplayedCopies leaves out the replayed events whose original is among the messages, so that the original is sealed.
-func withoutReplayedCopies(messages []*stream.Message) []*stream.Message {
-	isReplayed := func(m *stream.Message) bool { return m.Event.Source == sourceArchive }
-	if !slices.ContainsFunc(messages, isReplayed) {
-		return messages
-	}
-	originals := map[string]bool{}
-	for _, m := range messages {
-		if !isReplayed(m) {
-			originals[m.Event.Identity()] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(messages), func(m *stream.Message) bool { return isReplayed(m) && originals[m.Event.Identity()] })
+// ProvenFrom returns the start of a period in which probes got through, according to the archiver that wrote the last
+// batch. It is zero if that archiver has seen none.
+func ProvenFrom(ctx context.Context, s *stream.Stream) (time.Time, error) {
+	return writer.ProvenFrom(ctx, s)
 }
 
-// recorded returns those events that the archive has. It is asked only about what may have been published before.
-func (a *Archiver) recorded(ctx context.Context, messages []*stream.Message) (map[string]bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	var old []event.Event
-	for _, m := range messages {
-		e := &m.Event
-		if e.Source == sourceArchive || time.Since(m.Stored) > fresh || m.Stored.Sub(e.StageTimestamp).Abs() > fresh {
-			old = append(old, *e)
-		}
-	}
-	return a.options.Archive.recorded(ctx, old)
-}
-
-// entry is the row of an event, or why VictoriaLogs would not have it.
-func (a *Archiver) entry(id string, e *event.Event, bounds retention) (entry, string) {
-	if !bounds.takes(rowTime(e), time.Now()) {
-		return entry{}, reasonRetention
-	}
-	encoded, err := newEntry(a.options.Archive.cluster, id, a.options.Own, e)
-	if err != nil { // it is too long, or no JSON can hold it: trying again would not help
-		return entry{}, reasonTooLong
-	}
-	return encoded, ""
-}
-
-// deliver begins with the batch that is next. Any number may be on their way.
-func (a *Archiver) deliver(ctx context.Context, running *sync.WaitGroup) error {
-	b, err := a.options.Stream.NextBatch(ctx, a.options.Wait)
-	if b != nil {
-		running.Go(func() {
-			ctx, done := context.WithCancel(ctx)
-			defer done()
-			running.Go(func() { keep(ctx, &b.Delivery) })
-			a.store(ctx, b)
-			if stopping := ctx.Err() != nil; stopping {
-				_ = b.NakWithDelay(handoverFactor * a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
-			}
-		})
-	}
-	return err
-}
-
-// keep asks for more time until ctx is done.
-func keep(ctx context.Context, held ...*stream.Delivery) {
-	for sleep(ctx, keepInterval); ctx.Err() == nil; sleep(ctx, keepInterval) {
-		for _, d := range held {
-			_ = d.InProgress() // without it the message comes a second time, and what is there is not sent again
-		}
-	}
-}
-
-// store brings one batch into VictoriaLogs: it sends what is missing until all has been there for as long as it takes to be
-// written to disk.
-func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
-	log := a.options.Log.With("sequence", b.Sequence)
-	e, body, err := openEnvelope(b.Value)
-	if errors.Is(err, ErrNewerFormat) {
-		a.metrics.errors.Inc()
-		log.Error("leaving a batch in the stream", "error", err)
-		return
-	}
-	if err != nil {
-		log.Error("discarding an unreadable batch", "error", err)
-		if err := a.recordLoss(ctx, gap.Gap{Source: gap.Archive + "batches", Reason: "a batch in the stream is unreadable", Until: b.Stored}); err != nil {
-			log.Warn("archiving", "error", err)
-			return
-		}
-		_ = b.Term("not a batch") // without it the batch comes again
-		return
-	}
-	if !e.LastChange.IsZero() {
-		a.storeChanges(ctx, b, e, body)
-		return
-	}
-	if e.Rows == 0 { // it only carried a gap or an announcement
-		_ = b.Ack()
-		return
-	}
-	held := a.metrics.held.WithLabelValues(string(stream.ArchiverBatches))
-	held.Add(float64(e.Rows - 1))
-	defer held.Sub(float64(e.Rows - 1))
-	answering := time.Now() // since when VictoriaLogs answers
-	for looks, failures := 0, 0; ctx.Err() == nil; {
-		missing, err := a.complete(ctx, b, e)
-		lost := ""
-		switch {
-		case errors.Is(err, stream.ErrNotFound):
-			lost = "the stream discarded the batch before VictoriaLogs had stored it"
-		case err == nil && looks > 0 && missing > 0:
-			a.metrics.unconfirmed.Add(float64(missing))
-			log.Warn("resending rows that VictoriaLogs did not store", "rows", missing, "of", e.Rows)
-			if time.Since(answering) > a.options.Patience {
-				lost = "VictoriaLogs accepted the batch repeatedly and did not store it"
-			}
-		}
-		if lost != "" {
-			if err = a.abandon(ctx, b, e, missing, lost); err == nil {
-				return
-			}
-		}
-		if err != nil {
-			failures++
-			a.metrics.errors.Inc()
-			log.Warn("archiving", "error", err)
-			sleep(ctx, a.options.Visible+backoff(failures))
-			answering = time.Now()
-			continue
-		}
-		if looks > 0 && missing == 0 {
-			a.metrics.acknowledged.Add(float64(e.Rows))
-			_ = b.Ack() // without it the batch comes again
-			return
-		}
-		sleep(ctx, min(a.options.Settle<<min(looks, 16), maxDelay))
-		looks++
-	}
-}
-
-// complete sends what the archive does not show of a batch, and says how many rows that was.
-func (a *Archiver) complete(ctx context.Context, b *stream.Batch, e envelope) (missing int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	value := b.Value
-	b.Value = nil // the stream has it: what waits holds no event
-	present, err := a.options.Archive.present(ctx, e)
-	if missing = e.Rows - len(present); err != nil || missing <= 0 {
-		return 0, err
-	}
-	if value == nil {
-		if value, err = a.options.Stream.BatchAt(ctx, b.Sequence); err != nil {
-			return missing, err
-		}
-	}
-	_, body, err := openEnvelope(value)
-	if err == nil && len(present) > 0 {
-		var lines map[string][]byte
-		lines, err = decompress(body)
-		maps.DeleteFunc(lines, func(id string, _ []byte) bool { return present[id] })
-		body = compress(slices.Collect(maps.Values(lines)))
-	}
-	if err == nil {
-		err = a.options.Archive.insert(ctx, body)
-	}
-	if err != nil {
-		return 0, err
-	}
-	a.metrics.inserted.Add(float64(missing))
-	return missing, nil
-}
-
-// bounds is the archive's retention as it was last read; what was never read has no bound.
-func (a *Archiver) bounds(ctx context.Context) retention {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if now := time.Now(); a.readAt.IsZero() || now.Sub(a.readAt) > retentionAge {
-		r, err := a.options.Archive.retention(ctx)
-		if err != nil {
-			a.options.Log.Warn("cannot read the retention of VictoriaLogs", "error", err)
-		} else {
-			a.retention = r
-			a.chain.retention.Store(int64(r.past.Seconds()))
-		}
-		a.readAt = now
-	}
-	return a.retention
-}
-
-// backoff is longer the more attempts failed, and never the same length twice.
-func backoff(failures int) time.Duration {
-	longest := min(250*time.Millisecond<<min(failures, 10), maxBackoff)
-	return longest/2 + rand.N(longest/2)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
+// ChangeRowSpan returns which changes have their rows, according to the archiver that wrote the last batch.
+func ChangeRowSpan(ctx context.Context, s *stream.Stream) (change.Span, error) {
+	return writer.ChangeRowSpan(ctx, s)
 }

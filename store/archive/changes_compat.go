@@ -11,8 +11,6 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// This file keeps the API of release 0.2.0 as wrappers around package attribution.
-
 // What is the category of a change. See attribution.Change.What.
 type What string
 

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/store/archive/internal/archivetest"
+	"github.com/mintlog/mintlog/store/archive/internal/search"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
@@ -26,10 +28,10 @@ func changes(t *testing.T, a *Archive, q Query) []string {
 
 func TestARequestIsJoinedWithItsCommitAndSaysWhatBecameOfIt(t *testing.T) {
 	t.Parallel()
-	v := startVictoriaLogs(t)
-	minute := func(i int) time.Time { return epoch.Add(time.Duration(i) * time.Minute) }
+	v := archivetest.StartVictoriaLogs(t)
+	minute := func(i int) time.Time { return archivetest.Epoch.Add(time.Duration(i) * time.Minute) }
 	user := func(i int, name string) event.Event {
-		e := auditlog.At(mintEvent(i), minute(i))
+		e := auditlog.At(archivetest.MintEvent(i), minute(i))
 		e.User.Username = name
 		return e
 	}
@@ -61,47 +63,47 @@ func TestARequestIsJoinedWithItsCommitAndSaysWhatBecameOfIt(t *testing.T) {
 		hurried, auditlog.Commit(hurried, -4*time.Second), revoked, auditlog.Commit(revoked, time.Millisecond),
 		rehearsed, reused, auditlog.Commit(reused, time.Millisecond), cut, denied,
 	}
-	require.NoError(t, insert(t, v.archive(), events))
-	require.NoError(t, insert(t, v.archive(), events[:4])) // as two pipelines, or one twice, write them
-	v.show()
+	require.NoError(t, archivetest.Insert(t, v.Archive(), events))
+	require.NoError(t, archivetest.Insert(t, v.Archive(), events[:4])) // as two pipelines, or one twice, write them
+	v.Show()
 	assert.Equal(t, []string{
 		"denied Mint Refused", "cut Mint Unknown", "reused Mint Done", "rehearsed Mint DryRun", "revoked Revoke Done", "hurried Mint Done", "slow Mint Done",
 		"dry Mint DryRun", "refused Mint Refused", "crashed Mint Done", "unknown Mint Unknown", "reported Mint Done",
 		"skewed Mint Done", "done Mint Done",
-	}, changes(t, v.archive(), Query{}))
-	assert.Equal(t, []string{"slow Mint Done"}, changes(t, v.archive(), Query{Start: minute(8), End: minute(9)}),
+	}, changes(t, New(v.URL, DefaultCluster, nil), Query{}))
+	assert.Equal(t, []string{"slow Mint Done"}, changes(t, New(v.URL, DefaultCluster, nil), Query{Start: minute(8), End: minute(9)}),
 		"its commit lies behind the end of what was asked for")
-	assert.Equal(t, []string{"hurried Mint Done"}, changes(t, v.archive(), Query{Start: minute(9), End: minute(10)}),
+	assert.Equal(t, []string{"hurried Mint Done"}, changes(t, New(v.URL, DefaultCluster, nil), Query{Start: minute(9), End: minute(10)}),
 		"its commit lies before the beginning")
-	assert.Empty(t, changes(t, v.archive(), Query{Start: minute(8).Add(time.Second), End: minute(9).Add(-5 * time.Second)}),
+	assert.Empty(t, changes(t, New(v.URL, DefaultCluster, nil), Query{Start: minute(8).Add(time.Second), End: minute(9).Add(-5 * time.Second)}),
 		"of what was asked for before the beginning the commit is not nobody's")
-	assert.Empty(t, changes(t, v.archive(), Query{Namespace: "tenant-other"}))
+	assert.Empty(t, changes(t, New(v.URL, DefaultCluster, nil), Query{Namespace: "tenant-other"}))
 
 	enough := errors.New("enough")
-	assert.ErrorIs(t, v.archive().Changes(t.Context(), Query{}, "mintlog", func(*Change) error { return enough }), enough)
+	assert.ErrorIs(t, New(v.URL, DefaultCluster, nil).Changes(t.Context(), Query{}, "mintlog", func(*Change) error { return enough }), enough)
 }
 
 func TestWhileTheLogIsOnItsWayARequestWithoutAnAnswerHasPerhapsDoneIt(t *testing.T) {
 	t.Parallel()
-	v := startVictoriaLogs(t)
-	asked := auditlog.At(mintEvent(1), time.Now())
+	v := archivetest.StartVictoriaLogs(t)
+	asked := auditlog.At(archivetest.MintEvent(1), time.Now())
 	asked.ResponseStatus.Code = 503
 	other := auditlog.At(asked, time.Now().Add(time.Second)) // under the same audit id
 	other.User.Username, other.ResponseStatus = "other", &event.ResponseStatus{Code: 201}
-	require.NoError(t, insert(t, v.archive(), []event.Event{asked, auditlog.Commit(asked, time.Millisecond)}))
-	v.show()
-	assert.Equal(t, []string{"jane Mint Unknown"}, changes(t, v.archive(), Query{}))
-	require.NoError(t, insert(t, v.archive(), []event.Event{other}))
-	v.show()
-	assert.Equal(t, []string{"other Mint Done", "jane Mint Unknown"}, changes(t, v.archive(), Query{}))
+	require.NoError(t, archivetest.Insert(t, v.Archive(), []event.Event{asked, auditlog.Commit(asked, time.Millisecond)}))
+	v.Show()
+	assert.Equal(t, []string{"jane Mint Unknown"}, changes(t, New(v.URL, DefaultCluster, nil), Query{}))
+	require.NoError(t, archivetest.Insert(t, v.Archive(), []event.Event{other}))
+	v.Show()
+	assert.Equal(t, []string{"other Mint Done", "jane Mint Unknown"}, changes(t, New(v.URL, DefaultCluster, nil), Query{}))
 }
 
 func TestWhatNobodyAskedMintlogForIsAChangeToo(t *testing.T) {
 	t.Parallel()
-	v := startVictoriaLogs(t)
+	v := archivetest.StartVictoriaLogs(t)
 	var events []event.Event
 	write := func(minute int, user, verb string, change func(*event.Event)) event.Event {
-		asked := auditlog.At(mintEvent(minute), epoch.Add(time.Duration(minute)*time.Minute))
+		asked := auditlog.At(archivetest.MintEvent(minute), archivetest.Epoch.Add(time.Duration(minute)*time.Minute))
 		w := auditlog.Commit(asked, 0)
 		w.User.Username, w.Verb = user, verb
 		if change != nil {
@@ -128,36 +130,37 @@ func TestWhatNobodyAskedMintlogForIsAChangeToo(t *testing.T) {
 	write(12, "mallory", "delete", nil)
 	write(13, "system:serviceaccount:mintlog:accounts", "create", func(e *event.Event) { e.ResponseStatus.Code = 409 })
 	write(14, "system:serviceaccount:mintlogger:mint", "update", func(e *event.Event) { e.ObjectRef.UID = "recreated" })
-	require.NoError(t, insert(t, v.archive(), events))
-	v.show()
+	require.NoError(t, archivetest.Insert(t, v.Archive(), events))
+	v.Show()
 	assert.Equal(t, []string{
 		"system:serviceaccount:mintlogger:mint Write Done", "mallory Delete Done", "system:serviceaccount:kube-system:generic-garbage-collector Delete Done",
 		auditlog.MintServer + " Write Done", "mallory Write DryRun", "mallory Write Refused", "mallory Write Done",
 		auditlog.MintServer + " Unasked Done", "jane Mint DryRun", auditlog.MintServer + " Unasked Done", auditlog.MintServer + " Unasked Done",
 		"system:serviceaccount:mintlog:accounts Create Done",
-	}, changes(t, v.archive(), Query{Credential: "postgres-orders.app"}))
-	names, err := v.archive().Names(t.Context(), "tenant-acme")
+	}, changes(t, New(v.URL, DefaultCluster, nil), Query{Credential: "postgres-orders.app"}))
+	names, err := v.Archive().Names(t.Context(), "tenant-acme")
 	require.NoError(t, err)
 	assert.Equal(t, []string{"postgres-orders.app", "postgres-orders.other"}, names)
 }
 
 func TestManyRequestsAreEachJoinedWithTheirOwnCommit(t *testing.T) {
 	t.Parallel()
-	v := startVictoriaLogs(t)
+	v := archivetest.StartVictoriaLogs(t)
+	const changesPage = search.ChangesPage
 	var events []event.Event
 	for i := range 2 * changesPage {
-		e := mintEvent(i)
+		e := archivetest.MintEvent(i)
 		events = append(events, auditlog.Received(e), e)
 		if i%2 == 0 {
 			events = append(events, auditlog.Commit(e, 5*time.Millisecond))
 		}
 	}
-	require.NoError(t, insert(t, v.archive(), events))
-	v.show()
+	require.NoError(t, archivetest.Insert(t, v.Archive(), events))
+	v.Show()
 	count := 0
-	require.NoError(t, v.archive().Changes(t.Context(), Query{}, "mintlog", func(c *Change) error {
+	require.NoError(t, New(v.URL, DefaultCluster, nil).Changes(t.Context(), Query{}, "mintlog", func(c *Change) error {
 		i := 2*changesPage - 1 - count
-		require.Equal(t, mintEvent(i).AuditID, c.Event.AuditID)
+		require.Equal(t, archivetest.MintEvent(i).AuditID, c.Event.AuditID)
 		require.Equal(t, event.ResponseComplete, c.Event.Stage)
 		require.Equal(t, i%2 == 0, c.Commit != nil, i)
 		count++

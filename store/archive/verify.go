@@ -1,217 +1,70 @@
 package archive
 
 import (
-	"cmp"
 	"context"
-	"crypto/ed25519"
-	"errors"
-	"maps"
-	"slices"
-	"strconv"
-	"sync"
-	"time"
+	"io"
 
-	"github.com/mintlog/mintlog/internal/change"
-	"github.com/mintlog/mintlog/store/attribution"
-	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/store/gap"
+	"github.com/mintlog/mintlog/store/archive/internal/checker"
 )
 
 // VerifyOptions say against what an archive is checked.
-type VerifyOptions struct {
-	Keys []ed25519.PublicKey
-	// Revoked are leaked keys. A seal signed by one counts only if Heads or a trusted seal confirms it.
-	Revoked []ed25519.PublicKey
-	// Heads are the newest seals as they were kept elsewhere.
-	Heads Heads
-	// RecordedSince is when the record of Keys and Heads was created. It is zero if there is no such record.
-	RecordedSince time.Time
-	// Gaps are the recorded and the accepted gaps. They must not come from VictoriaLogs, where they are unsigned.
-	Gaps []gap.Gap
-	// Kept is from when on the archive should have all; zero: from its first row on.
-	Kept time.Time
-	Now  time.Time
-	// Event receives signed events, and unsigned ones that no signed row describes. It may be nil.
-	Event func(event.Event)
-	// ForeignEvent, if set, receives the events that only other pipelines have, in place of Event.
-	ForeignEvent func(event.Event)
-	// UnsignedEvent, if set, receives the events of all unsigned rows, in place of Event and ForeignEvent.
-	UnsignedEvent func(event.Event)
-	// Own and Deadline must be the archiver's, so that the same changes follow from the events.
-	Own      attribution.Identities
-	Deadline time.Duration
-	// ChangeRows is what ChangeRowSpan returned, as it was kept elsewhere.
-	ChangeRows change.Span
-	// Until, if set, is the time up to which a watermark must prove that an export is complete.
-	Until time.Time
-	// Tell reports progress. It may be nil.
-	Tell func(day string, rows int)
-}
-
-// A rowKind selects the rows for one pass of a verification.
-type rowKind int
-
-const (
-	sealRows rowKind = iota
-	batchedRows
-	unbatchedRows
-	watermarkRows // of an export
-)
-
-// A rowSource streams the rows of one kind from whole days, in any order.
-type rowSource func(kind rowKind, handle func(row) error) error
-
-// A checker first reads every seal and decides which to trust (verify_seals.go). Then it compares rows with seals, a day
-// at a time (verify_rows.go), and the remaining rows with the signed ones (verify_unsigned.go).
-type checker struct {
-	VerifyOptions
-	tally
-	cluster string
-	export  bool // the rows may start and end in the middle of a day
-	verdict Verdict
-
-	links     map[string]*link // by the seal's digest
-	expect    Heads            // the newest seals that are known to have existed
-	cutSeries map[string]bool  // series with sealed rows from before the start of the export
-
-	expectedAt   map[string]time.Time // by series, when another series' seal first named its head in expect
-	lastRecorded time.Time            // when the newest batch that Heads confirms was sealed
-
-	batchGaps    map[string][]batchGap // by series
-	oldestDay    time.Time             // that has any row
-	hasDiskLimit func() bool           // nil for an export
-	changes      *changeChecker        // nil for an export, and if no change rows are expected
-}
-
-func newChecker(cluster string, o VerifyOptions) *checker {
-	if o.Tell == nil {
-		o.Tell = func(string, int) {}
-	}
-	if o.Event == nil {
-		o.Event = func(event.Event) {}
-	}
-	if o.ForeignEvent == nil {
-		o.ForeignEvent = o.Event
-	}
-	c := &checker{
-		VerifyOptions: o, cluster: cluster, tally: tally{map[differenceKey]*Difference{}, map[Doubt]*Doubt{}},
-		links: map[string]*link{}, expect: Heads{}, cutSeries: map[string]bool{}, expectedAt: map[string]time.Time{},
-		batchGaps: batchGaps(o.Gaps),
-	}
-	maps.Copy(c.expect, o.Heads)
-	return c
-}
-
-func (c *checker) run(sources ...rowSource) (Verdict, error) {
-	for _, source := range sources {
-		if err := source(sealRows, c.addSeal); err != nil {
-			return Verdict{}, err
-		}
-	}
-	c.extendTrust()
-	for _, source := range sources {
-		if err := c.checkRows(source); err != nil {
-			return Verdict{}, err
-		}
-	}
-	c.checkChains()
-	c.checkKeys()
-	if c.changes != nil {
-		if err := c.changes.finish(); err != nil {
-			return Verdict{}, err
-		}
-	}
-	c.addTo(&c.verdict)
-	slices.SortFunc(c.verdict.Losses, func(a, b gap.Gap) int { return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.Source, b.Source)) })
-	return c.verdict, nil
-}
+type VerifyOptions = checker.VerifyOptions
 
 // Verify checks what VictoriaLogs has, one day after the other, newest first.
 func (a *Archive) Verify(ctx context.Context, o VerifyOptions) (Verdict, error) {
-	days, err := a.days(ctx)
-	if err != nil {
-		return Verdict{}, err
-	}
-	c := newChecker(a.cluster, o)
-	c.hasDiskLimit = sync.OnceValue(func() bool { return a.HasDiskLimit(ctx) })
-	if c.changes, err = newChangeChecker(ctx, a, c); err != nil {
-		return Verdict{}, err
-	}
-	var sources []rowSource
-	for _, day := range slices.Backward(days) {
-		sources = append(sources, func(kind rowKind, handle func(row) error) error {
-			return a.day(ctx, day, kind, rowsTogether, handle, c.changes.endWindow)
-		})
-	}
-	if len(days) > 0 {
-		c.oldestDay = days[0]
-	}
-	return c.run(sources...)
+	return checker.Verify(ctx, &a.rows, o)
 }
 
-// rowsTogether is how many rows are asked for at a time, about. Their events are held in memory and sorted.
-const rowsTogether = 5000
-
-// selection returns the log source and the filter of a kind. Other pipelines' rows are selected only if mintlog would
-// archive the same request.
-func (k rowKind) selection() (source, filter string) {
-	switch k {
-	case sealRows:
-		return sealSource, ""
-	case batchedRows:
-		return logSource, "!" + exactly(fieldBatch, "")
-	}
-	return logSource, exactly(fieldBatch, "") + " (!" + exactly(fieldEventID, "") + " or " + Query{}.filter() + " or " + Query{KMS: true}.filter() + ")"
+// VerifyExport checks rows exported from VictoriaLogs, in any order: one JSON object per line, or a JSON array. The export
+// is read several times.
+func VerifyExport(cluster string, export io.ReadSeeker, o VerifyOptions) (Verdict, error) {
+	return checker.VerifyExport(cluster, export, o)
 }
 
-// day calls handle with each row of one kind on a day. It reads windows newest first, and calls endWindow after each.
-func (a *Archive) day(ctx context.Context, day time.Time, kind rowKind, together int, handle func(row) error, endWindow func() error) error {
-	source, filter := kind.selection()
-	windows, err := a.windows(ctx, day, source, filter, together)
-	for _, w := range windows {
-		if err := a.scan(ctx, w.from, w.to, source, filter, handle); err != nil {
-			return err
-		}
-		if err := endWindow(); err != nil {
-			return err
-		}
-	}
-	return err
+// VerifyExportFunc is VerifyExport for an export that cannot seek. It calls open once for each pass.
+func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o VerifyOptions) (Verdict, error) {
+	return checker.VerifyExportFunc(cluster, open, o)
 }
 
-// windows splits a day into ranges of about so many matching rows, newest first. There are none if it has no such rows.
-func (a *Archive) windows(ctx context.Context, day time.Time, source, filter string, together int) (windows []timeRange, err error) {
-	counts, rows, to := map[time.Time]int{}, 0, day.Add(oneDay)
-	if err := a.count(ctx, day, to, source, filter, "10s", counts); err != nil {
-		return nil, err
-	}
-	for i, from := range slices.Backward(slices.SortedFunc(maps.Keys(counts), time.Time.Compare)) {
-		if rows += counts[from]; i == 0 {
-			windows = append(windows, timeRange{day, to})
-		} else if rows >= together {
-			windows, to, rows = append(windows, timeRange{from, to}), from, 0
-		}
-	}
-	return windows, nil
-}
+// A Verdict is what became of an archive.
+type Verdict = checker.Verdict
 
-// days are those with rows of this cluster, the oldest first.
-func (a *Archive) days(ctx context.Context) ([]time.Time, error) {
-	counts := map[time.Time]int{}
-	for _, source := range []string{sealSource, logSource} {
-		if err := a.count(ctx, time.Time{}, time.Time{}, source, "", "1d", counts); err != nil {
-			return nil, err
-		}
-	}
-	return slices.SortedFunc(maps.Keys(counts), time.Time.Compare), nil
-}
+// A Difference is what was done to rows of one namespace and one day.
+type Difference = checker.Difference
 
-// count adds the number of matching rows in each step of time to counts.
-func (a *Archive) count(ctx context.Context, start, end time.Time, source, filter, step string, counts map[time.Time]int) error {
-	return a.scan(ctx, start, end, source, filter+" | stats by ("+fieldTime+":"+step+") count() rows", func(r row) error {
-		at, err := readTime(r, fieldTime)
-		rows, notNumber := strconv.Atoi(r["rows"])
-		counts[at] += rows
-		return errors.Join(err, notNumber)
-	})
-}
+// A Fault is a way in which an archive can differ from what was signed.
+type Fault = checker.Fault
+
+// The faults.
+const (
+	Removed       = checker.Removed
+	Altered       = checker.Altered
+	Inserted      = checker.Inserted
+	Contradicting = checker.Contradicting
+)
+
+// A Doubt is something that could not be verified, but is no evidence of tampering.
+type Doubt = checker.Doubt
+
+// A Reason says why something could not be verified.
+type Reason = checker.Reason
+
+// The reasons.
+const (
+	ReasonNothingSigned    = checker.ReasonNothingSigned
+	ReasonUnknownKey       = checker.ReasonUnknownKey
+	ReasonRevokedKey       = checker.ReasonRevokedKey
+	ReasonEarlierKey       = checker.ReasonEarlierKey
+	ReasonPending          = checker.ReasonPending
+	ReasonUnsigned         = checker.ReasonUnsigned
+	ReasonPartialDay       = checker.ReasonPartialDay
+	ReasonUnknownRetention = checker.ReasonUnknownRetention
+	ReasonAddedField       = checker.ReasonAddedField
+	ReasonExpired          = checker.ReasonExpired
+	ReasonAbandoned        = checker.ReasonAbandoned
+	ReasonDiskLimit        = checker.ReasonDiskLimit
+	ReasonChangeRows       = checker.ReasonChangeRows
+	ReasonShorterRetention = checker.ReasonShorterRetention
+	ReasonNoProbe          = checker.ReasonNoProbe
+	ReasonUnprovenEnd      = checker.ReasonUnprovenEnd
+)

@@ -126,7 +126,7 @@ var mutants = []mutant{
 		written(nil, from(byJane, 0)), "a password stands in",
 	},
 	{ // the last: what is archived stays as it is
-		"a signature skips a row", "store/archive/seal.go",
+		"a signature skips a row", "store/archive/internal/format/batch.go",
 		"s.Rows[e.namespace] = rows", "if i > 0 {\n			s.Rows[e.namespace] = rows\n		}",
 		written(nil, from(byJane, 0)), "inserted",
 	},

@@ -8,39 +8,45 @@ import (
 	"slices"
 )
 
-// A testMutant is a bug that a test in the mutated file's package must find. It needs no cluster.
+// A testMutant is a bug that a package's test must find. It needs no cluster.
 type testMutant struct {
 	mistake string
 	mutation
 	test string
 }
 
-func (m testMutant) pkg() string { return "./" + path.Dir(m.file) }
+// pkg returns the package of the test. The archive's format is tested through the verdicts of its checker.
+func (m testMutant) pkg() string {
+	if path.Dir(m.file) == "store/archive/internal/format" {
+		return "./store/archive/internal/checker"
+	}
+	return "./" + path.Dir(m.file)
+}
 
 var testMutants = []testMutant{
 	{
 		"seal chain: the recorded heads stop advancing",
-		mutation{"store/archive/seal.go", "head.Number > h[series].Number", "h[series].Number == 0"},
+		mutation{"store/archive/internal/format/seal.go", "head.Number > h[series].Number", "h[series].Number == 0"},
 		"TestRecordedHeads",
 	},
 	{
 		"seal chain: the newest day is forgotten instead of the oldest",
-		mutation{"store/archive/seal.go", "delete(next, slices.Min(", "delete(next, slices.Max("},
+		mutation{"store/archive/internal/format/seal.go", "delete(next, slices.Min(", "delete(next, slices.Max("},
 		"TestRecordedHeads",
 	},
 	{
 		"seal chain: a signature is checked only for its length",
-		mutation{"store/archive/sealed.go", "!ed25519.Verify(key, []byte(r[fieldSeal]), signature)", "len(signature) != ed25519.SignatureSize"},
+		mutation{"store/archive/internal/format/sealed.go", "!ed25519.Verify(key, []byte(r[FieldSeal]), signature)", "len(signature) != ed25519.SignatureSize"},
 		"TestSealIntegrity",
 	},
 	{
 		"seal chain: a seal need not name its predecessor",
-		mutation{"store/archive/verify_seals.go", " || !missing && l.previous != before.digest", ""},
+		mutation{"store/archive/internal/checker/seals.go", " || !missing && l.previous != before.digest", ""},
 		"TestSealIntegrity",
 	},
 	{
 		"seal chain: a row's digest does not separate its fields",
-		mutation{"store/archive/seal.go", "append(append(strconv.AppendInt(canonical, int64(len(part)), 10), ':'), part...)", "append(canonical, part...)"},
+		mutation{"store/archive/internal/format/seal.go", "append(append(strconv.AppendInt(canonical, int64(len(part)), 10), ':'), part...)", "append(canonical, part...)"},
 		"TestSealIntegrity",
 	},
 	{

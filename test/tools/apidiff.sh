@@ -23,6 +23,9 @@ for archive in test/tools/apidiff/*.tar.gz; do
   # Other modules cannot name an internal package, so a type may move between two of them. An untyped constant compiles
   # wherever a typed one of the same value does.
   sed -E '/\/internal\//{s|/internal/[a-z]+\.|/internal.|g; /: changed from (.*) to \1$/d}' "$scratch/report" >"$scratch/breaks"
+  # apidiff does not follow an alias into another package, as store/archive has them. TestReleasedGoAPI checks the fields,
+  # methods and constants behind those aliases.
+  sed -E -i "/store\/archive\./{s#$module/store/archive(/internal(/[a-z]+)?)?\.##g; /: changed from (.*) to \1\$/d}" "$scratch/breaks"
   if grep -Ev '^Ignoring internal package|: changed from string to untyped string$' "$scratch/breaks"; then
     echo "these changes break programs written against $release" >&2
     exit 1

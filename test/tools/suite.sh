@@ -14,7 +14,7 @@ case ${1:-} in
     export MINTLOG_SUITE=main MINTLOG_DEFERRED=$deferred MINTLOG_NO_CONTROLLER_MANAGER=1
     echo "running the tests: the first result takes several minutes"
     # These take longest or mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
-    run -p 4 <<<"./test/compat ./mint/controller ./store/stream ./test/suites/e2e ./projector/verify ./store/archive ./..."
+    run -p 4 <<<"./test/compat ./mint/controller ./store/stream ./test/suites/e2e ./projector/verify ./store/archive/... ./..."
     echo "bin/deferred-tests lists the $(sort -u "$deferred" | wc -l) packages and tests that are left to \"make test-all\""
     ;;
   extended)

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -155,4 +157,44 @@ func TestEngineClientsStayInThePlugin(t *testing.T) {
 		}
 	}
 	assert.Empty(t, linksClients)
+}
+
+func TestArchiveLayers(t *testing.T) {
+	// The packages that each one may import, directly or through others.
+	allowed := map[string][]string{
+		"timing":      {},
+		"vlogs":       {"timing"},
+		"format":      {"timing"},
+		"search":      {"timing", "vlogs", "format"},
+		"checker":     {"timing", "vlogs", "format", "search"},
+		"writer":      {"timing", "vlogs", "format", "search"},
+		"deriver":     {"timing", "vlogs", "format", "search", "writer"},
+		"archivetest": {"timing", "vlogs", "format", "search", "checker"},
+		"writertest":  {"timing", "vlogs", "format", "search", "checker", "writer", "deriver", "archivetest"},
+	}
+	const prefix = module + "store/archive/internal/"
+	dependencies := map[string][]string{}
+	for _, p := range packages(t) {
+		if name, isLayer := strings.CutPrefix(p.ImportPath, prefix); isLayer {
+			dependencies[name] = p.Deps
+		}
+	}
+	require.ElementsMatch(t, slices.Collect(maps.Keys(allowed)), slices.Collect(maps.Keys(dependencies)))
+
+	t.Run("imports run one way", func(t *testing.T) {
+		for name, imported := range dependencies {
+			assert.NotContains(t, imported, module+"store/archive", name)
+			for _, dependency := range imported {
+				if layer, isLayer := strings.CutPrefix(dependency, prefix); isLayer {
+					assert.Contains(t, allowed[name], layer, "%s must not import %s", name, layer)
+				}
+			}
+		}
+	})
+	t.Run("the checker cannot reach the stream", func(t *testing.T) {
+		assert.NotContains(t, dependencies["checker"], module+"store/stream")
+	})
+	t.Run("the format reaches no server", func(t *testing.T) {
+		assert.NotContains(t, dependencies["format"], "net/http")
+	})
 }

@@ -1,0 +1,2 @@
+// Package archivetest has the events, keys and servers that the tests of the archive's packages share.
+package archivetest

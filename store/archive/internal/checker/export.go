@@ -1,0 +1,112 @@
+package checker
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/mintlog/mintlog/store/archive/internal/format"
+	"github.com/mintlog/mintlog/store/archive/internal/vlogs"
+)
+
+// VerifyExport checks rows exported from VictoriaLogs, in any order: one JSON object per line, or a JSON array. The export
+// is read several times.
+func VerifyExport(cluster string, export io.ReadSeeker, o VerifyOptions) (Verdict, error) {
+	return VerifyExportFunc(cluster, func() (io.ReadCloser, error) {
+		_, err := export.Seek(0, io.SeekStart)
+		return io.NopCloser(export), err
+	}, o)
+}
+
+// VerifyExportFunc is VerifyExport for an export that cannot seek. It calls open once for each pass.
+func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o VerifyOptions) (Verdict, error) {
+	c := newChecker(cluster, o)
+	c.export = true
+	var kinds []int8 // of each row, so that later passes decode only their own rows
+	source := func(kind rowKind, handle func(format.Row) error) error {
+		export, err := open()
+		if err != nil {
+			return fmt.Errorf("read the export: %w", err)
+		}
+		defer export.Close()
+		r := format.Row{}
+		return readExport(export, func(index int, text []byte) error {
+			if index < len(kinds) && rowKind(kinds[index]) != kind {
+				return nil
+			}
+			clear(r)
+			if jsonv2.Unmarshal(text, &r, lenientJSON) != nil {
+				return errNotExported
+			}
+			if index == len(kinds) {
+				if kinds = append(kinds, int8(kindOf(r, cluster))); index%progressRows == 0 {
+					c.Tell("", index)
+				}
+			}
+			if rowKind(kinds[index]) != kind {
+				return nil
+			}
+			return handle(r)
+		})
+	}
+	verdict, err := c.run(source)
+	if err != nil || o.Until.IsZero() {
+		return verdict, err
+	}
+	doubts, err := c.proveEnd(source)
+	verdict.Doubts = append(verdict.Doubts, doubts...)
+	return verdict, err
+}
+
+const unrelatedRows rowKind = -1
+
+func kindOf(r format.Row, cluster string) rowKind {
+	switch source := r["log_source"]; {
+	case r[format.FieldCluster] != cluster && r[format.FieldCluster] != "":
+		return unrelatedRows
+	case source == format.SealSource:
+		return sealRows
+	case source == format.WatermarkSource:
+		return watermarkRows
+	case source != format.LogSource:
+		return unrelatedRows
+	case r[format.FieldBatch] != "":
+		return batchedRows
+	}
+	return unbatchedRows
+}
+
+var lenientJSON = jsonv2.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+
+// errNotExported replaces the errors of the JSON decoder, which quote the input.
+var errNotExported = errors.New("must be a complete JSON object with string values and at most 16 MiB, as /select/logsql/query returns it")
+
+// readExport calls handle with the text of each row.
+func readExport(export io.Reader, handle func(index int, text []byte) error) error {
+	limited := &io.LimitedReader{R: export, N: vlogs.MaxRow}
+	decoder := jsontext.NewDecoder(bufio.NewReaderSize(limited, 64<<10), lenientJSON)
+	for index := 0; ; limited.N = vlogs.MaxRow {
+		if next := decoder.PeekKind(); next == '[' && decoder.StackDepth() == 0 || next == ']' && decoder.StackDepth() == 1 {
+			if _, err := decoder.ReadToken(); err == nil {
+				continue
+			}
+		}
+		text, err := decoder.ReadValue()
+		var syntax *jsontext.SyntacticError
+		switch {
+		case err == nil:
+			err = handle(index, text)
+		case errors.As(err, &syntax) || limited.N == 0:
+			err = errNotExported
+		case errors.Is(err, io.EOF):
+			return nil
+		}
+		if index++; err != nil {
+			return fmt.Errorf("row %d of the export: %w", index, err)
+		}
+	}
+}

@@ -1,0 +1,6 @@
+package checker
+
+const RowsTogether = rowsTogether
+const UnbatchedRows = unbatchedRows
+
+var ReadDay = readDay

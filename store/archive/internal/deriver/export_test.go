@@ -1,0 +1,3 @@
+package deriver
+
+const ChunkRows = chunkRows

@@ -1,0 +1,7 @@
+package format
+
+const DigestSize = digestSize
+const MaxFieldName = maxFieldName
+const MaxKeys = maxKeys
+const MaxLine = maxLine
+const ShrunkField = shrunkField

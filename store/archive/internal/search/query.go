@@ -1,0 +1,153 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/mintlog/mintlog/store/archive/internal/format"
+	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
+)
+
+// Query calls handle with every event that the query asks for, newest first by time of reception (which of two of the
+// same microsecond comes first is left open), each once however often it was inserted, marked with Source "archive". It
+// stops at handle's first error and returns that. If the archive has keys, contradicted events are left out.
+//
+// It asks for page after page, each read before its events are handled: a handler may take its time, and VictoriaLogs
+// ends what takes longer than 30 s.
+func (a *Archive) Query(ctx context.Context, q Query, handle func(event.Event) error) error {
+	return a.query(ctx, &results{query: q, handle: handle}, 1)
+}
+
+func (a *Archive) query(ctx context.Context, found *results, tries int) error {
+	found.seals.archive = a
+	return a.pages(ctx, found.query, tries, func(page []*filed) error { return found.takePage(ctx, page) })
+}
+
+// pages calls handle with the rows of a query, newest first. It requests each page up to tries times.
+func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*filed) error) error {
+	size := cmp.Or(q.page, pageSize)
+	return a.EachWindow(ctx, q.Start, q.End, func(from, to time.Time) error {
+		for q.Start, q.End = from, to; ; {
+			page, err := a.patiently(ctx, q, size, tries)
+			if err != nil {
+				return err
+			}
+			if len(page) < size {
+				return handle(page)
+			}
+			q.manyRows = true
+			// The last microsecond may continue beyond the page, so the next page starts with all of it.
+			last := page[len(page)-1].microsecond()
+			complete := slices.IndexFunc(page, func(r *filed) bool { return r.microsecond().Equal(last) })
+			if complete == 0 {
+				size *= 2
+				continue
+			}
+			if err := handle(page[:complete]); err != nil {
+				return err
+			}
+			q.End = page[complete].at.Add(time.Nanosecond)
+		}
+	})
+}
+
+// pageSize is how many rows are asked for at a time; a row has at most maxLine bytes. A page whose rows are all of one
+// time is asked for again twice as long.
+const pageSize = 200
+
+// A filed is a row of a page, read.
+type filed struct {
+	at  time.Time // that it is filed under
+	row format.Row
+}
+
+// microsecond is the same for all copies of an event, although some pipelines store times as floating-point seconds.
+func (f *filed) microsecond() time.Time { return f.at.Round(time.Microsecond) }
+
+// page reads the newest rows of a query, newest first. A large page is asked for unsorted first: it may hold all rows,
+// which VictoriaLogs finds in half the time that it takes to sort them.
+func (a *Archive) page(ctx context.Context, q Query, size int) ([]*filed, error) {
+	filter, limit := a.within(q.Start, q.End, format.LogSource)+Filter(q), " | limit "+strconv.Itoa(size)
+	if !a.checksSignatures() { // a digest needs every field
+		limit += withoutOthers
+	}
+	if q.page > 0 && !q.manyRows {
+		all, err := a.collect(ctx, filter+limit)
+		if err != nil || len(all) < size {
+			slices.SortStableFunc(all, func(a, b *filed) int { return b.at.Compare(a.at) })
+			return all, err
+		}
+	}
+	return a.collect(ctx, filter+" | sort by (_time) desc"+limit)
+}
+
+// withoutOthers leaves out what no event is read from, a third of each row.
+const withoutOthers = " | delete _stream, _stream_id, log_source, kind, level, cluster, tenant, operation, " + format.FieldBatch + ", " + format.FieldEventID
+
+func (a *Archive) collect(ctx context.Context, logsQL string) ([]*filed, error) {
+	var page []*filed
+	err := a.Rows(ctx, logsQL, func(r format.Row) error {
+		at, err := format.ReadTime(r, format.FieldTime)
+		if err != nil {
+			return err
+		}
+		page = append(page, &filed{at, maps.Clone(r)})
+		return nil
+	})
+	return page, err
+}
+
+// results passes events on, each once.
+type results struct {
+	query  Query
+	handle func(event.Event) error
+	seals  sealCache
+
+	unreadable, contradicted int // rows that were skipped
+}
+
+func (f *results) takePage(ctx context.Context, page []*filed) error {
+	for len(page) > 0 {
+		var signed, others []*event.Event
+		for at := page[0].microsecond(); len(page) > 0 && page[0].microsecond().Equal(at); page = page[1:] {
+			e, unreadable := format.FromRow(page[0].row)
+			switch covered, err := f.seals.covers(ctx, page); {
+			case err != nil:
+				return err
+			case unreadable != nil:
+				f.unreadable++
+			case !matches(f.query, &e): // the filter also lets reads of a Secret through
+			case covered:
+				signed = append(signed, &e)
+			default:
+				others = append(others, &e)
+			}
+		}
+		if err := f.takeMicrosecond(signed, others); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *results) takeMicrosecond(signed, others []*event.Event) error {
+	seen := map[string]bool{}
+	for i, e := range slices.Concat(signed, others) {
+		switch id := e.Identity(); {
+		case seen[id]:
+		case i >= len(signed) && slices.ContainsFunc(signed, func(s *event.Event) bool { return attribution.ContradictsSigned(s, *e) }):
+			f.contradicted++
+		default:
+			seen[id], e.Source = true, format.ReplaySource
+			if err := f.handle(*e); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
