@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
+	"github.com/mintlog/mintlog/test/framework/streamserver"
 )
 
 const (
@@ -28,16 +30,29 @@ func (b *bencher) publish(ctx context.Context) ([]figure, error) {
 		return nil, err
 	}
 	defer server.Kill()
-	var rates [3][]float64
+	binary, err := process.Binary("mintlog")
+	if err != nil {
+		return nil, err
+	}
+	builtIn := map[int]*streamserver.BuiltIn{}
+	for _, servers := range []int{1, 3} {
+		if builtIn[servers], err = streamserver.RunBuiltIn(ctx, binary, b.path(fmt.Sprint("built-in-", servers)), servers); err != nil {
+			return nil, err
+		}
+		defer builtIn[servers].Kill()
+	}
+	var rates [5][]float64
 	for round := range publishRounds {
 		log, messages, err := b.publishable(round)
 		if err != nil {
 			return nil, err
 		}
 		for i, publish := range []func() (float64, error){
-			func() (float64, error) { return b.ingested(ctx, server.URL(), log) },
+			func() (float64, error) { return b.ingested(ctx, log, "--nats="+server.URL()) },
 			func() (float64, error) { return publishBare(ctx, server.URL(), messages, plainStream) },
 			func() (float64, error) { return publishBare(ctx, server.URL(), messages, streamLikeOurs) },
+			func() (float64, error) { return b.ingested(ctx, log, builtIn[1].Flags("ingest")...) },
+			func() (float64, error) { return b.ingested(ctx, log, builtIn[3].Flags("ingest")...) },
 		} {
 			rate, err := publish()
 			if err != nil {
@@ -52,6 +67,8 @@ func (b *bencher) publish(ctx context.Context) ([]figure, error) {
 	return []figure{
 		beside(fmt.Sprintf("%d events from a file into a stream that syncs each write, median of %d; baseline: the bare JetStream client", publishLines, publishRounds), rates[1]),
 		beside("the same; baseline: the bare JetStream client into streams with mintlog's retention and consumers", rates[2]),
+		{"the same into the built-in stream with three servers; baseline: with one",
+			perSecond(median(rates[4])), perSecond(median(rates[3])), ratio(median(rates[4]), median(rates[3])), "-"},
 	}, nil
 }
 
@@ -74,7 +91,10 @@ func (b *bencher) publishable(round int) (log string, messages []*nats.Msg, err 
 }
 
 // ingested has a process of mintlog publish a log and returns its events a second, from the first it has published.
-func (b *bencher) ingested(ctx context.Context, url, log string) (float64, error) {
+func (b *bencher) ingested(ctx context.Context, log string, natsFlags ...string) (float64, error) {
+	if err := os.RemoveAll(log + ".state"); err != nil { // an earlier run's checkpoint
+		return 0, err
+	}
 	address, err := process.FreeAddress()
 	if err != nil {
 		return 0, err
@@ -85,7 +105,7 @@ func (b *bencher) ingested(ctx context.Context, url, log string) (float64, error
 	}
 	started, err := process.Start(ctx, process.Options{
 		Name: "mintlog-ingest", Path: binary, LogFile: log + ".out", Ready: process.Listens(address),
-		Arguments: []string{"ingest", "--audit-log", log, "--nats", url, "--state", log + ".state", "--metrics-address", address},
+		Arguments: append([]string{"ingest", "--audit-log", log, "--state", log + ".state", "--metrics-address", address}, natsFlags...),
 	})
 	if err != nil {
 		return 0, err

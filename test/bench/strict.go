@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox"
@@ -17,8 +18,55 @@ const (
 	strictAccounts = 60  // none takes more than its ledger holds
 )
 
-// strict compares a mint that waits for the audit log with one that does not. Two processes take turns.
-func (b *bencher) strict(ctx context.Context) (figures []figure, err error) {
+func (b *bencher) strict(ctx context.Context) ([]figure, error) {
+	figures, err := b.strictAndEventual(ctx)
+	if err != nil {
+		return nil, err
+	}
+	replicated, err := b.strictByStreamServers(ctx)
+	return append(figures, replicated...), err
+}
+
+// strictByStreamServers compares mode parts with three stream servers and with one. Two clusters take turns.
+func (b *bencher) strictByStreamServers(ctx context.Context) (figures []figure, err error) {
+	var installations []*bencher
+	for _, servers := range []int{3, 1} {
+		s, startErr := sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr, Synced: true})
+		if startErr != nil {
+			return nil, startErr
+		}
+		defer func() { err = errors.Join(err, s.Stop()) }()
+		processes, startErr := partsMode{streamServers: servers, strict: true}.start(ctx, s)
+		defer killAll(processes)
+		if startErr != nil {
+			return nil, startErr
+		}
+		if _, err := s.LayApplication(ctx, sandbox.TenantAcme, "strict", sandbox.Users(strictAccounts)...); err != nil {
+			return nil, err
+		}
+		installations = append(installations, &bencher{sandbox: s})
+	}
+	var took [2][]time.Duration
+	for range strictRounds {
+		for i, installation := range installations {
+			round, err := installation.mintInTurn(ctx)
+			if err != nil {
+				return nil, err
+			}
+			took[i] = append(took[i], round...)
+		}
+	}
+	compare := func(name string, three, one time.Duration) figure {
+		return figure{"strict mint in mode parts with three stream servers; baseline: with one, " + name, ms(three), ms(one), ratio(three, one), "-"}
+	}
+	return []figure{
+		compare("p50", percentile(took[0], 50), percentile(took[1], 50)),
+		compare("p99", percentile(took[0], 99), percentile(took[1], 99)),
+	}, nil
+}
+
+// strictAndEventual compares a mint that waits for the audit log with one that does not. Two processes take turns.
+func (b *bencher) strictAndEventual(ctx context.Context) (figures []figure, err error) {
 	b, eventual, err := b.alone(ctx, sandbox.Options{Apiservers: 1}, "strict", strictAccounts)
 	if err != nil {
 		return nil, err
