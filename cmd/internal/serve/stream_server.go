@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
@@ -105,10 +107,15 @@ func (f *streamServerFlags) open(ctx context.Context, p runtime) ([]part, error)
 	if f.noArchive {
 		return disableArchive(p, s), nil
 	}
-	if err := openUnarchivedGaps(ctx, s); err != nil {
-		return nil, err
-	}
-	return idle, nil
+	// In a cluster, this fails while the servers elect a leader. Exiting then would take away one of their votes.
+	err = wait.PollUntilContextCancel(ctx, 2*time.Second, true, func(ctx context.Context) (bool, error) {
+		err := openUnarchivedGaps(ctx, s)
+		if err != nil {
+			p.Log.Warn("cannot read the stream's gaps; retrying", "error", err)
+		}
+		return err == nil, nil
+	})
+	return idle, err
 }
 
 // certificate reads the files at each handshake. Connections are few and long-lived.
