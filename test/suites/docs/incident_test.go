@@ -37,6 +37,7 @@ func TestIncidentGuides(t *testing.T) {
 	t.Run("respond to a leak", func(t *testing.T) {
 		follow(t, "docs/guides/respond-to-a-leak.md", namespace, noor, map[string]func(){
 			"kubectl credentials wait": nil, // test/suites/engines waits for real databases
+			"primary=":                 nil, // test/suites/cluster/rotation has the database and its clients
 		})
 	})
 }

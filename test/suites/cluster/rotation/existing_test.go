@@ -3,9 +3,6 @@
 package rotation
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,14 +21,8 @@ const (
 
 func TestExistingDatabase(t *testing.T) {
 	n := node.Start(t)
-	var steps string
-	for _, name := range []string{"adopt-manually.md", "rotate-an-existing-database.md"} {
-		page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", name))
-		require.NoError(t, err)
-		steps += regexp.MustCompile(`(?s)(# Adopt a database manually|## If a password has leaked).*`).FindString(string(page))
-	}
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(steps, -1)
-	require.Len(t, blocks, 7)
+	steps := guide("adopt-manually").blocks(t, "sh")
+	require.Len(t, steps, 6)
 	login := strings.Replace(psql, "-d orders", "-d app", 1)
 	client := strings.NewReplacer("- name: writer", "- name: orders", "value: orders}", "value: app}").Replace(deployment)
 
@@ -51,8 +42,8 @@ func TestExistingDatabase(t *testing.T) {
 		t.Logf("%d queries and no failure after %s", strings.Count(attempts, "ok\n"), after)
 		return strings.Count(attempts, "ok\n")
 	}
-	for _, step := range blocks[:6] {
-		t.Log(n.Run(t, "exec 2>&1\n"+step[1]))
+	for _, step := range steps {
+		t.Log(n.Run(t, "exec 2>&1\n"+step))
 	}
 	n.Run(t, `kubectl -n shop patch cronjob orders-rotation -p '{"spec": {"suspend": true}}'`) // only the test starts Jobs
 	n.Eventually(t, "("+login+"'SELECT 1' 2>&1 || true) | grep 'pg_hba.conf rejects connection'")
@@ -64,7 +55,7 @@ func TestExistingDatabase(t *testing.T) {
 	session := n.Command(t.Context(), login+`"SET ROLE NONE" -c "SELECT pg_sleep(600)"`)
 	require.NoError(t, session.Start())
 	n.Eventually(t, superuser+`"SELECT usename FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep green`)
-	t.Log(n.Run(t, "exec 2>&1\n"+blocks[6][1]))
+	t.Log(n.Run(t, "exec 2>&1\n"+leakProcedure(t)))
 	require.Error(t, session.Wait(), "the leaked session is terminated")
 	noFailures("the leak")
 

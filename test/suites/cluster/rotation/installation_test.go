@@ -272,7 +272,7 @@ func (s *site) offboard(t *testing.T) {
 func (s *site) respondToLeak(t *testing.T) {
 	s.grant(t, responder, "shop", "end-sessions")
 	s.expectSwitch(t, responder.name, "green", "blue", func() {
-		s.endsSession(t, "green", func() { s.as(t, responder, adoptGuide.block(t, "sh", "--leaked orders.green")) })
+		s.endsSession(t, "green", func() { s.as(t, responder, leakProcedure(t)) })
 	})
 	s.expect(responder.name, "Revoke", "green") // the second round
 

@@ -3,9 +3,6 @@
 package rotation
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -35,19 +32,20 @@ spec:
           volumeMounts: [{name: results, mountPath: /results}]
       volumes: [{name: results, hostPath: {path: ` + results + `/job, type: DirectoryOrCreate}}]`
 
+func leakProcedure(t *testing.T) string {
+	t.Helper()
+	return leakGuide.block(t, "sh", "--leaked orders.green")
+}
+
 func TestLeakedPassword(t *testing.T) {
 	n := node.Start(t)
-	page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", "rotate-an-existing-database.md"))
-	require.NoError(t, err)
-	procedure := regexp.MustCompile("(?s)## If a password has leaked.*?```sh\n(.*?)```").FindStringSubmatch(string(page))
-	require.NotNil(t, procedure)
 	followGuide(t, n)
 
 	// leakGreen requires that the procedure ends the Secret's password, and that no restartable client notices.
 	leakGreen := func(t *testing.T) string {
 		n.Run(t, saveLogin)
 		require.Equal(t, "green", n.Run(t, psql+"'SELECT session_user'"))
-		output := n.Run(t, "exec 2>&1\n"+procedure[1])
+		output := n.Run(t, "exec 2>&1\n"+leakProcedure(t))
 		t.Log(output)
 		require.Equal(t, 2, strings.Count(output, "The leaked password of orders.green is revoked"))
 		_, err := n.Try(psql + "'SELECT 1'")

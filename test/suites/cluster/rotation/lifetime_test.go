@@ -4,9 +4,7 @@ package rotation
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -181,11 +179,7 @@ func TestLifeOfAnAdoptedDatabase(t *testing.T) {
 		assert.Equal(t, "t", n.Run(t, superuser+`"SELECT rolcanlogin FROM pg_roles WHERE rolname = 'app'"`), "background workers need LOGIN")
 	})
 	stage("the leak procedure", func(t *testing.T) {
-		page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", "rotate-an-existing-database.md"))
-		require.NoError(t, err)
-		procedure := regexp.MustCompile("(?s)## If a password has leaked.*?```sh\n(.*?)```").FindStringSubmatch(string(page))
-		require.NotNil(t, procedure)
-		endsPassword(t, procedure[1])
+		endsPassword(t, leakProcedure(t))
 	})
 	stage("the command that exposure prints", func(t *testing.T) {
 		n.Run(t, "kubectl -n shop get secret orders-db --as jane --as-group system:masters")

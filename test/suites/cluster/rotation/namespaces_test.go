@@ -57,7 +57,7 @@ func TestClientInAnotherNamespace(t *testing.T) {
 	n.Run(t, "kubectl apply -f - <<<'"+cluster+"'; kubectl -n apps delete secret orders-app")
 	assert.Contains(t, n.Run(t, adopt), "Nothing to do")
 	ends("green", func() string {
-		procedure := replace(t, adoptGuide.block(t, "sh", "--leaked orders.green"), "--to-secret orders-db", "--to-secret orders-db --target-namespace apps")
+		procedure := replace(t, leakProcedure(t), "--to-secret orders-db", "--to-secret orders-db --target-namespace apps")
 		require.Contains(t, procedure, acrossGuide.command(t, "--leaked"))
 		return n.Run(t, "exec 2>&1\n"+procedure)
 	})
