@@ -19,6 +19,7 @@ func TestClusterWidePages(t *testing.T) {
 			"make build release":                nil, // there is no registry; deploy/release tests the archive
 			"kubectl create namespace":          nil, // test/suites/cluster installs
 			"mintlog enrolled":                  nil, // test/suites/cluster uninstalls
+			"mintlog doctor":                    nil, // test/suites/cluster/rotation compares its output in pods
 			"kubectl create clusterrolebinding": nil, // test/suites/e2e binds the role
 		})
 	})

@@ -28,9 +28,11 @@ var (
 // A guide is the name of a page in docs/guides. Its code is found by content, so that the page can be rearranged.
 type guide string
 
+func (g guide) path() string { return filepath.Join("../../../../docs/guides", string(g)+".md") }
+
 func (g guide) text(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../../../docs/guides", string(g)+".md"))
+	text, err := os.ReadFile(g.path())
 	require.NoError(t, err)
 	return string(text)
 }

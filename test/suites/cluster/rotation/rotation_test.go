@@ -143,7 +143,7 @@ func runJob(t *testing.T, n *node.Node, name string) string {
 }
 
 // install sets up CloudNativePG, mintlog and the image of the client.
-func install(t *testing.T, n *node.Node) {
+func install(t *testing.T, n *node.Node, helmFlags ...string) {
 	t.Helper()
 	installOperator(t, n)
 	n.ImportMintlog(t)
@@ -151,7 +151,7 @@ func install(t *testing.T, n *node.Node) {
 	n.Volume(t, "second")
 	n.Volume(t, "third")
 	n.Run(t, `kubectl create namespace shop
-		helm install mintlog deploy/chart/mintlog -n mintlog --create-namespace --wait --set definitions.postgres=true`)
+		helm install mintlog deploy/chart/mintlog -n mintlog --create-namespace --wait --set definitions.postgres=true `+strings.Join(helmFlags, " "))
 	n.Eventually(t, "kubectl apply -n shop --dry-run=server -f deploy/examples/rotation/database.yaml") // the operator's webhook
 	t.Log("mintlog and CloudNativePG are ready")
 	importWriter(t, n)
