@@ -75,8 +75,14 @@ func (a *Account) wouldList(c *Change) bool {
 		return isSeed || !o.Skewed && Follows(&c.Event, o.At)
 	}
 	mayHide := func(o Operation) bool { // the clocks may differ, or the request may have run as the entry's user
-		relation, awaitsEvent := o.entry().Relate(&c.Event), o == a.Operations[0] && o.By == ""
-		return relation == match.OtherReceived || relation == match.Skewed && awaitsEvent
+		switch o.entry().Relate(&c.Event) {
+		case match.OtherReceived:
+			return true
+		case match.Skewed: // any join key has matched, but a name would come from another request
+			isLikeliest := o.JoinKey != "" || o == a.Operations[0]
+			return isLikeliest && o.By == ""
+		}
+		return false
 	}
 	return slices.ContainsFunc(a.Operations, precedes) && !slices.ContainsFunc(a.Operations, mayHide)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -46,6 +47,30 @@ func TestAccountMatching(t *testing.T) {
 			c.newest.Operation, c.newest.At = ledger.Mint, at
 			o := withOperations(c.newest, Operation{Operation: ledger.Create, At: at.Add(-time.Hour)})
 			assert.Equal(t, c.want, join(t, o, records("", c.request))[0].Effect)
+		})
+	}
+}
+
+func TestUnattributedEntryWithTheJoinKey(t *testing.T) {
+	e := auditlog.Mint(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), 1)
+	at := e.RequestReceivedTimestamp
+	newest := Operation{ID: "newest", JoinKey: match.JoinKey("newest", "other"), Operation: ledger.Revoke, At: at.Add(time.Hour), By: "root"}
+	oldest := Operation{ID: "oldest", Operation: ledger.Create, At: at.Add(-time.Hour)}
+	key := match.JoinKey("middle", e.AuditID)
+	for name, c := range map[string]struct {
+		offset      time.Duration
+		joinKey, by string
+		want        Effect
+	}{
+		"a fast clock":                        {time.Minute, key, "", EffectDone},
+		"a slow clock":                        {-time.Minute, key, "", EffectDone},
+		"another request's key":               {time.Minute, match.JoinKey("middle", "other"), "", EffectUndone},
+		"a server that shows no keys":         {time.Minute, "", "", EffectUndone},
+		"the audit ID reused after a restore": {10 * time.Minute, key, "jane", EffectUndone},
+	} {
+		t.Run(name, func(t *testing.T) {
+			middle := Operation{ID: "middle", JoinKey: c.joinKey, Operation: ledger.Mint, At: at.Add(c.offset), By: c.by}
+			assert.Equal(t, c.want, join(t, withOperations(newest, middle, oldest), records("", e))[0].Effect)
 		})
 	}
 }
