@@ -36,7 +36,7 @@ func TestExportWithOneWatermark(t *testing.T) {
 	whole := archiveMint(1, until.Add(-12*time.Hour))
 	heads, _, err := writer.NewestSeals(t.Context(), s)
 	require.NoError(t, err)
-	atEnd := format.NewestBatches(heads)
+	atEnd := format.NewestBatches(heads, until)
 	daysLater := map[string]int{until.Format(time.DateOnly) + "/a": 1, until.Add(timing.Day).Format(time.DateOnly) + "/b": 1}
 	run := func(began time.Time, first int64, from time.Time) coverage.Run {
 		return coverage.Run{Series: began.Unix(), First: first, Last: 9000, From: from, Until: until.Add(2 * timing.Day)}

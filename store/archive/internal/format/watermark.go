@@ -23,15 +23,24 @@ const WatermarkLead = time.Hour
 // that preceded them. Each one repeats the run's start, so a reader needs only the newest of each run.
 type Watermark struct {
 	coverage.Run
-	// Batches has the number of the newest seal in the two newest series, whose first seals name all earlier ones.
+	// Batches has the number of the newest seal in the newest series. The first seal of the oldest of them names all earlier ones.
 	Batches map[string]int
 }
 
-// NewestBatches returns the batches that a watermark names.
-func NewestBatches(heads Heads) map[string]int {
+// NewestBatches returns the batches that a watermark names: those of the two newest series and, after an outage, of every
+// series back to the day on which it is filed. An export that ends on that day then needs no later seal. The series are
+// consecutive, so no day in between can be left out of an export.
+func NewestBatches(heads Heads, filed time.Time) map[string]int {
 	all, batches := slices.Sorted(maps.Keys(heads)), map[string]int{}
-	for _, series := range all[max(len(all)-2, 0):] {
+	first := max(len(all)-2, 0)
+	for first > 0 && SeriesStart(all[first]).After(filed) {
+		first--
+	}
+	for _, series := range all[first:] {
 		batches[series] = heads[series].Number
+	}
+	if len(batches) > 1 && SeriesStart(all[first]).After(filed) {
+		batches[filed.UTC().Format(time.DateOnly)+"/none"] = 0 // says that no series precedes the others
 	}
 	return batches
 }

@@ -185,7 +185,7 @@ func (w *watermarker) sign(ctx context.Context, periods, stored []coverage.Run, 
 	for _, p := range periods {
 		for _, filed := range filingTimes(p, stored) {
 			if !p.Until.Before(from) && bounds.Takes(filed, time.Now()) {
-				lines = append(lines, format.MarshalLine(format.Watermark{Run: p, Batches: format.NewestBatches(heads)}.Row(w.options.Archive.Cluster(), w.options.Key, filed)))
+				lines = append(lines, format.MarshalLine(format.Watermark{Run: p, Batches: format.NewestBatches(heads, filed)}.Row(w.options.Archive.Cluster(), w.options.Key, filed)))
 			}
 		}
 	}
