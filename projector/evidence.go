@@ -33,7 +33,8 @@ const (
 // readable returns those events that can bear on the account, as readable has them, each once and in one order. Some log
 // shippers keep of the time of reception the second only: the whole event goes before such a copy.
 func (a Account) readable(events []event.Event) []event.Event {
-	distinct := make(map[string]event.Event)
+	kept := make([]event.Event, 0, len(events))
+	distinct := make(map[string]int, len(events)) // indexes of kept
 	for _, e := range events {
 		if namespace, credential := e.Account(); namespace != a.Namespace || credential != a.Credential {
 			continue
@@ -45,14 +46,16 @@ func (a Account) readable(events []event.Event) []event.Event {
 		blurred := e
 		blurred.RequestReceivedTimestamp = e.RequestReceivedTimestamp.Truncate(time.Second)
 		identity := blurred.Identity()
-		known, ok := distinct[identity]
-		if !ok || cmp.Or(e.RequestReceivedTimestamp.Compare(known.RequestReceivedTimestamp), len(e.Annotations)-len(known.Annotations)) > 0 {
-			distinct[identity] = e
+		i, ok := distinct[identity]
+		if !ok {
+			distinct[identity], kept = len(kept), append(kept, e)
+		} else if cmp.Or(e.RequestReceivedTimestamp.Compare(kept[i].RequestReceivedTimestamp), len(e.Annotations)-len(kept[i].Annotations)) > 0 {
+			kept[i] = e
 		}
 	}
 	ordered := make([]event.Event, 0, len(distinct))
 	for _, identity := range slices.Sorted(maps.Keys(distinct)) {
-		ordered = append(ordered, distinct[identity])
+		ordered = append(ordered, kept[distinct[identity]])
 	}
 	return ordered
 }
@@ -73,7 +76,29 @@ func readable(e event.Event) (event.Event, bool) {
 		return event.Event{}, false
 	}
 	e = reduce(e)
-	return e, len(marshal(e)) <= maxEventBytes
+	return e, sizeBound(&e) <= maxEventBytes || len(marshal(e)) <= maxEventBytes
+}
+
+// sizeBound is at least the size of a reduced event in JSON. It spares all but very long events the encoding.
+func sizeBound(e *event.Event) int {
+	const (
+		fixedBytes  = 1024 // for the names of fields, the numbers and the times
+		escapeBytes = len(`\u0000`)
+	)
+	text := len(e.AuditID) + len(e.Stage) + len(e.Verb) + len(e.User.Username)
+	if e.ImpersonatedUser != nil {
+		text += len(e.ImpersonatedUser.Username)
+	}
+	if o := e.ObjectRef; o != nil {
+		text += len(o.APIGroup) + len(o.Resource) + len(o.Subresource) + len(o.Namespace) + len(o.Name) + len(o.UID)
+	}
+	if e.ResponseStatus != nil {
+		text += len(e.ResponseStatus.Message)
+	}
+	for key, value := range e.Annotations {
+		text += len(key) + len(value) + 1 // one escape is as long as the punctuation
+	}
+	return fixedBytes + escapeBytes*text
 }
 
 // reduce returns what the fold reads of an eligible event. Its URI says nothing any more, as it asks for no dry run.
@@ -94,14 +119,7 @@ func reduce(e event.Event) event.Event {
 			APIGroup: o.APIGroup, Resource: o.Resource, Subresource: o.Subresource, Namespace: o.Namespace, Name: o.Name, UID: o.UID,
 		}
 	}
-	for key, value := range e.Annotations {
-		if value != "" && key != event.ReasonAnnotation && event.KeepsAnnotation(key) {
-			if reduced.Annotations == nil {
-				reduced.Annotations = map[string]string{}
-			}
-			reduced.Annotations[key] = value
-		}
-	}
+	reduced.Annotations = keptAnnotations(e.Annotations)
 	if s := e.ResponseStatus; s != nil && s.Code != 0 {
 		reduced.ResponseStatus = &event.ResponseStatus{Code: s.Code}
 		if reduced.Outcome() != e.Outcome() {
@@ -110,6 +128,29 @@ func reduce(e event.Event) event.Event {
 	}
 	match.KeepSender(&reduced, &e)
 	return reduced
+}
+
+// allowed is what most events have, and takes more room than the rest of one. They share it, so it must not be changed.
+var allowed = map[string]string{event.DecisionAnnotation: "allow"}
+
+func keptAnnotations(all map[string]string) map[string]string {
+	var keys []string
+	for key, value := range all {
+		if value != "" && key != event.ReasonAnnotation && event.KeepsAnnotation(key) {
+			keys = append(keys, key)
+		}
+	}
+	switch {
+	case len(keys) == 0:
+		return nil
+	case len(keys) == 1 && all[event.DecisionAnnotation] == allowed[event.DecisionAnnotation]:
+		return allowed
+	}
+	kept := make(map[string]string, len(keys))
+	for _, key := range keys {
+		kept[key] = all[key]
+	}
+	return kept
 }
 
 func marshal(e event.Event) json.RawMessage {

@@ -1,7 +1,6 @@
 package projector
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -33,9 +32,6 @@ type rebuilt struct {
 // spare is how many events of an account are held that may change nothing.
 const spare = 32
 
-// allowed is what most events have, and takes more room than the rest of one.
-var allowed = map[string]string{event.DecisionAnnotation: "allow"}
-
 // NewRebuild is one without accounts. own are the usernames that New is given.
 func NewRebuild(own []string) *Rebuild {
 	return &Rebuild{own: own, accounts: map[target]*rebuilt{}}
@@ -61,9 +57,6 @@ func (r *Rebuild) Take(e event.Event) {
 		return
 	}
 	if e, ok := readable(e); ok && a.bears(e) {
-		if maps.Equal(e.Annotations, allowed) {
-			e.Annotations = allowed
-		}
 		a.events = append(a.events, e)
 	}
 	if len(a.events) > a.enough {

@@ -11,8 +11,6 @@ import (
 	"runtime"
 	"strings"
 
-	jsonv2 "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -36,6 +34,7 @@ type histories struct {
 	seed    maphash.Seed
 	shards  [shardCount]shard
 	encoder *zstd.Encoder
+	record  []byte // reused for each event
 	err     error
 }
 
@@ -96,15 +95,17 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 	e.SourceIPs, e.User.Groups, e.RequestURI, e.Source = nil, nil, "", "" // a history depends only on their digest
 	match.KeepSender(&e, &original)
 	isOriginalWrite := e.IsWrite() && original.Source != coverage.ReplaySource // the signature of a replayed row proves nothing
-	if sender := match.CommittedSender(&original); isOriginalWrite && sender != "" {
-		e.RequestURI = "?" + match.SenderParameter + "=" + url.QueryEscape(sender)
+	if isOriginalWrite {
+		if sender := match.CommittedSender(&original); sender != "" {
+			e.RequestURI = "?" + match.SenderParameter + "=" + url.QueryEscape(sender)
+		}
 	}
 	kind := eventRecord
 	if unsigned {
 		kind = unsignedRecord
 	}
-	value, err := jsonv2.Marshal(&e, jsontext.AllowInvalidUTF8(true))
-	h.append(kind, hash, value, err)
+	h.record = appendEvent(h.record[:0], &e)
+	h.append(kind, hash, h.record, nil)
 }
 
 // append adds a record, or keeps the error from encoding it until each is called.
@@ -168,8 +169,7 @@ func decodeRecords(records []byte, accounts map[accountName]*account) (err error
 			accounts[nameOfSecret(&a.secret)] = a
 			continue
 		}
-		var e event.Event
-		err = jsonv2.Unmarshal(value, &e)
+		e := readEvent(string(value))
 		switch a := accounts[nameOfEvent(&e)]; {
 		case a == nil: // its name only has the hash of an account's
 		case kind == unsignedRecord:

@@ -7,8 +7,6 @@ package verify
 import (
 	"cmp"
 	"context"
-	"os"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -104,15 +102,6 @@ type Options struct {
 	proof proof
 }
 
-// gcPercent leaves the heap little headroom, because it is mostly compressed Secrets and events, which are cheap to mark.
-func gcPercent(accounts int) int {
-	const manyAccounts = 50_000
-	if accounts > manyAccounts {
-		return 10
-	}
-	return 25
-}
-
 // Cluster verifies a running installation. Unless GOGC is set, it lowers the process's GC percentage meanwhile.
 func Cluster(ctx context.Context, o Options) (*Report, error) {
 	retention, err := o.Archive.Retention(ctx)
@@ -132,15 +121,18 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	if err := o.Secrets(ctx, h.addSecret); err != nil {
 		return nil, err
 	}
-	if os.Getenv("GOGC") == "" {
-		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent(len(h.listed))))
+	gc := startGCTuner(len(h.listed))
+	defer gc.stop()
+	addEvent := func(e event.Event, unsigned bool) {
+		h.addEvent(e, unsigned)
+		gc.countEvent()
 	}
 	verdict, err := o.Archive.Verify(ctx, archive.VerifyOptions{
 		Keys: o.Record.Keys, Revoked: o.Record.Revoked, Heads: o.Record.Heads, RecordedSince: o.Record.Created,
 		Gaps: o.Record.Gaps, Kept: o.Since, Now: o.Now, Tell: o.Progress,
 		Own: attribution.Components(o.OwnUsers), Deadline: o.Deadline, ChangeRows: o.Record.ChangeRows,
-		Event:         func(e event.Event) { h.addEvent(e, false) },
-		UnsignedEvent: func(e event.Event) { h.addEvent(e, true) },
+		Event:         func(e event.Event) { addEvent(e, false) },
+		UnsignedEvent: func(e event.Event) { addEvent(e, true) },
 	})
 	if err != nil {
 		return nil, err

@@ -117,7 +117,7 @@ func TestHistoriesAreTamperedOnlyWithoutAnHonestCause(t *testing.T) {
 }
 
 func TestEventsReachTheirAccountAcrossCompressedBlocks(t *testing.T) {
-	const accounts, each = shardCount + 10, 200
+	const accounts, each = shardCount + 10, 500
 	h := newHistories()
 	var requests []event.Event
 	for i := range accounts {
