@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -80,7 +81,7 @@ func newChangeChecker(ctx context.Context, a *search.Archive, c *checker) (*chan
 
 // changeRowLoader returns a function that adds the change rows of some days to a comparison, back to a given time.
 func changeRowLoader(ctx context.Context, a *search.Archive, days []time.Time, comparison *change.Comparison) func(time.Time) error {
-	var windows []timing.Range
+	var windows []search.Window
 	return func(until time.Time) (err error) {
 		for err == nil {
 			switch last := len(days) - 1; {
@@ -91,7 +92,7 @@ func changeRowLoader(ctx context.Context, a *search.Archive, days []time.Time, c
 				})
 				windows = windows[1:]
 			case len(windows) == 0 && last >= 0:
-				windows, err = splitDay(ctx, a, days[last], change.Source, "", rowsTogether)
+				windows, err = a.Split(ctx, wholeDay(days[last]), change.Source, "", rowsTogether)
 				days = days[:last]
 			default:
 				return nil
@@ -101,7 +102,7 @@ func changeRowLoader(ctx context.Context, a *search.Archive, days []time.Time, c
 	}
 }
 
-func (c *changeChecker) addSigned(r format.Row, e event.Event) {
+func (c *changeChecker) addSigned(r format.Fields, e event.Event) {
 	if c != nil {
 		record := format.RecordOf(r, e, c.Own, attribution.Signed)
 		c.window = append(c.window, &record)
@@ -161,7 +162,7 @@ func (c *changeChecker) settle(after time.Time) {
 	}
 	for id, m := range missing {
 		if at := m.Time(); at.After(after.Add(attribution.CommitBefore)) { // its stored row can be that of an earlier commit
-			c.missing = append(c.missing, missingRow{at, m.Row["namespace"], m.Correction})
+			c.missing = append(c.missing, missingRow{at, strings.Clone(m.Row["namespace"]), m.Correction})
 			delete(missing, id)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 
-	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/mintlog/mintlog/store/archive/internal/format"
@@ -27,19 +26,19 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 	c := newChecker(cluster, o)
 	c.export = true
 	var kinds []int8 // of each row, so that later passes decode only their own rows
-	source := func(kind rowKind, handle func(format.Row) error) error {
+	source := func(kind rowKind, handle func(format.Fields) error) error {
 		export, err := open()
 		if err != nil {
 			return fmt.Errorf("read the export: %w", err)
 		}
 		defer export.Close()
-		r := format.Row{}
+		var decoder format.Decoder
 		return readExport(export, func(index int, text []byte) error {
 			if index < len(kinds) && rowKind(kinds[index]) != kind {
 				return nil
 			}
-			clear(r)
-			if jsonv2.Unmarshal(text, &r, lenientJSON) != nil {
+			r, err := decoder.Decode(text)
+			if err != nil {
 				return errNotExported
 			}
 			if index == len(kinds) {
@@ -64,9 +63,9 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 
 const unrelatedRows rowKind = -1
 
-func kindOf(r format.Row, cluster string) rowKind {
-	switch source := r["log_source"]; {
-	case r[format.FieldCluster] != cluster && r[format.FieldCluster] != "":
+func kindOf(r format.Fields, cluster string) rowKind {
+	switch source := r.Get("log_source"); {
+	case r.Get(format.FieldCluster) != cluster && r.Get(format.FieldCluster) != "":
 		return unrelatedRows
 	case source == format.SealSource:
 		return sealRows
@@ -74,13 +73,11 @@ func kindOf(r format.Row, cluster string) rowKind {
 		return watermarkRows
 	case source != format.LogSource:
 		return unrelatedRows
-	case r[format.FieldBatch] != "":
+	case r.Get(format.FieldBatch) != "":
 		return batchedRows
 	}
 	return unbatchedRows
 }
-
-var lenientJSON = jsonv2.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
 // errNotExported replaces the errors of the JSON decoder, which quote the input.
 var errNotExported = errors.New("must be a complete JSON object with string values and at most 16 MiB, as /select/logsql/query returns it")
@@ -88,7 +85,7 @@ var errNotExported = errors.New("must be a complete JSON object with string valu
 // readExport calls handle with the text of each row.
 func readExport(export io.Reader, handle func(index int, text []byte) error) error {
 	limited := &io.LimitedReader{R: export, N: vlogs.MaxRow}
-	decoder := jsontext.NewDecoder(bufio.NewReaderSize(limited, 64<<10), lenientJSON)
+	decoder := jsontext.NewDecoder(bufio.NewReaderSize(limited, 64<<10), format.LenientJSON...)
 	for index := 0; ; limited.N = vlogs.MaxRow {
 		if next := decoder.PeekKind(); next == '[' && decoder.StackDepth() == 0 || next == ']' && decoder.StackDepth() == 1 {
 			if _, err := decoder.ReadToken(); err == nil {

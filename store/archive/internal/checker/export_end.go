@@ -23,16 +23,17 @@ type endProof struct {
 	first  format.Row            // of those that reach VerifyOptions.Until: it names the fewest batches beyond that
 }
 
-func (p *endProof) add(r format.Row) error {
+func (p *endProof) add(fields format.Fields) error {
+	r := fields.Row()
 	if key := format.ClaimedKey(r); key == nil || !p.trusts(key) {
 		return nil
 	}
 	w := format.ParseWatermark(r)
 	if w.Last > format.ParseWatermark(p.newest[r["run"]]).Last {
-		p.newest[r["run"]] = maps.Clone(r)
+		p.newest[r["run"]] = r
 	}
 	if !w.Until.Before(p.Until) && (p.first == nil || w.Until.Before(format.ParseWatermark(p.first).Until)) {
-		p.first = maps.Clone(r)
+		p.first = r
 	}
 	return nil
 }

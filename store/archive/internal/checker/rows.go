@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mintlog/mintlog/store/archive/internal/format"
@@ -65,31 +66,31 @@ func (c *checker) checkRows(source rowSource) error {
 	return nil
 }
 
-func (c *rowChecker) loadSeal(r format.Row) error {
-	l := c.links[format.TextDigest([]byte(r[format.FieldSeal]))]
+func (c *rowChecker) loadSeal(r format.Fields) error {
+	l := c.links[format.TextDigest([]byte(r.Get(format.FieldSeal)))]
 	if l == nil || !l.trusted {
 		return nil
 	}
-	s, err := format.ParseSeal(r)
+	s, err := format.ParseSeal(r.Row())
 	if err != nil {
 		return err
 	}
 	if other := c.batches[s.Batch]; other != nil && other.link != l {
 		c.report(Inserted, "", l.last, 1) // the archiver seals a batch once
 	}
-	sealed := format.NewSealedBatch(s, r)
+	sealed := format.NewSealedBatch(s, r.Row())
 	c.batches[s.Batch] = &checkedBatch{SealedBatch: sealed, link: l, seen: make([]bool, len(sealed.Digests))}
 	return nil
 }
 
-func (c *rowChecker) checkSealed(r format.Row) error {
-	at, err := format.ReadTime(r, format.FieldTime)
+func (c *rowChecker) checkSealed(r format.Fields) error {
+	at, err := r.Time(format.FieldTime)
 	if err != nil {
 		return err
 	}
-	b := c.batches[r[format.FieldBatch]]
+	b := c.batches[r.Get(format.FieldBatch)]
 	if b == nil {
-		c.others[r[format.FieldBatch]] = sealMissing
+		c.others[strings.Clone(r.Get(format.FieldBatch))] = sealMissing
 		return nil
 	}
 	index, covered, extended := b.Find(r)
@@ -97,7 +98,7 @@ func (c *rowChecker) checkSealed(r format.Row) error {
 		if b.strays == nil {
 			b.strays = map[int64][]string{}
 		}
-		b.strays[at.UnixMicro()] = append(b.strays[at.UnixMicro()], r[format.FieldNamespace])
+		b.strays[at.UnixMicro()] = append(b.strays[at.UnixMicro()], strings.Clone(r.Get(format.FieldNamespace)))
 		return nil
 	}
 	if b.seen[index] {
@@ -113,9 +114,9 @@ func (c *rowChecker) checkSealed(r format.Row) error {
 		c.Tell(at.Format(time.DateOnly), c.verdict.Rows)
 	}
 	c.verdict.First, c.verdict.Last = timing.Earliest(cmp.Or(c.verdict.First, at), at), timing.Latest(c.verdict.Last, at)
-	if e, err := format.FromRow(r); err == nil {
+	if e, err := r.Event(); err == nil {
 		switch {
-		case !format.IsReplayed(r):
+		case !r.IsReplayed():
 			c.signedEvents.add(copyIdentity(e))
 			c.signedRequests.add(requestKey(&e))
 			c.changes.addSigned(r, e)
@@ -142,12 +143,12 @@ func (c *rowChecker) listUnseen(source rowSource) error {
 	if len(incomplete) == 0 {
 		return nil
 	}
-	return source(sealRows, func(r format.Row) error {
-		b := incomplete[format.TextDigest([]byte(r[format.FieldSeal]))]
+	return source(sealRows, func(r format.Fields) error {
+		b := incomplete[format.TextDigest([]byte(r.Get(format.FieldSeal)))]
 		if b == nil {
 			return nil
 		}
-		s, err := format.ParseSeal(r)
+		s, err := format.ParseSeal(r.Row())
 		if err != nil {
 			return err
 		}

@@ -34,13 +34,13 @@ func (c *checker) trusts(key ed25519.PublicKey) bool {
 	return format.HasKey(c.Keys, key) && !format.HasKey(c.Revoked, key)
 }
 
-func (c *checker) addSeal(r format.Row) error {
-	at, err := format.ReadTime(r, format.FieldTime)
+func (c *checker) addSeal(r format.Fields) error {
+	at, err := r.Time(format.FieldTime)
 	if err != nil {
 		return err
 	}
-	key := format.SignerOf(r)
-	s, err := format.ParseSeal(r)
+	key := format.SignerOf(r.Row())
+	s, err := format.ParseSeal(r.Row())
 	if err != nil && c.trusts(key) {
 		return err
 	}
@@ -49,7 +49,7 @@ func (c *checker) addSeal(r format.Row) error {
 		return nil
 	}
 	l := &link{
-		series: s.Series, digest: format.TextDigest([]byte(r[format.FieldSeal])), previous: s.Previous, number: s.Number,
+		series: s.Series, digest: format.TextDigest([]byte(r.Get(format.FieldSeal))), previous: s.Previous, number: s.Number,
 		sealedAt: s.At, since: s.Since, first: at, last: at, heads: s.Heads, key: key, trusted: c.trusts(key),
 		retention: time.Duration(s.RetentionSeconds) * time.Second,
 	}
@@ -58,7 +58,7 @@ func (c *checker) addSeal(r format.Row) error {
 			l.first, l.rows = timing.Earliest(l.first, time.UnixMicro(at).UTC()), l.rows+1
 		}
 	}
-	if !format.HasOwnStream(r) || r[format.FieldBatch] != s.Batch || !at.Truncate(timing.Day).Equal(format.SeriesStart(s.Series)) {
+	if !format.HasOwnStream(r) || r.Get(format.FieldBatch) != s.Batch || !at.Truncate(timing.Day).Equal(format.SeriesStart(s.Series)) {
 		c.report(Altered, "", at, 1) // queries would not find this seal
 	}
 	if l.trusted || c.links[l.digest] == nil {

@@ -82,18 +82,16 @@ func (c *rowChecker) checkUnsigned(source rowSource) error {
 	return nil
 }
 
-func (c *rowChecker) addUnsigned(r format.Row) error {
-	at, err := format.ReadTime(r, format.FieldTime)
-	state := c.others[r[format.FieldBatch]]
-	if err != nil || r[format.FieldBatch] != "" && state == 0 {
+func (c *rowChecker) addUnsigned(r format.Fields) error {
+	at, err := r.Time(format.FieldTime)
+	state := c.others[r.Get(format.FieldBatch)]
+	if err != nil || r.Get(format.FieldBatch) != "" && state == 0 {
 		return err
 	}
-	u := &unsignedRow{at: at, namespace: r[format.FieldNamespace], seal: state, foreign: r[format.FieldEventID] == "", hasCluster: r[format.FieldCluster] != ""}
-	for name, value := range r {
-		u.classified = u.classified || strings.HasPrefix(name, "class.") && value != ""
-	}
-	e, err := format.FromRow(r)
-	u.unreadable = err != nil && (r[format.FieldResource] == event.Resource || r[format.FieldResource] == "secrets")
+	u := &unsignedRow{at: at, namespace: r.Get(format.FieldNamespace), seal: state, foreign: r.Get(format.FieldEventID) == "", hasCluster: r.Get(format.FieldCluster) != ""}
+	u.classified = slices.ContainsFunc(r, func(f format.Field) bool { return strings.HasPrefix(f.Name, "class.") && f.Value != "" })
+	e, err := r.Event()
+	u.unreadable = err != nil && (r.Get(format.FieldResource) == event.Resource || r.Get(format.FieldResource) == "secrets")
 	// Other pipelines also store the RequestReceived stage of Secret writes, which nothing reads.
 	if err == nil && !(e.IsWrite() && e.Stage == event.RequestReceived) && !c.signedEvents.has(copyIdentity(e)) {
 		u.event = &e
@@ -106,11 +104,11 @@ func (c *rowChecker) addUnsigned(r format.Row) error {
 	return nil
 }
 
-func (c *rowChecker) confrontSuspects(r format.Row) error {
-	b := c.batches[r[format.FieldBatch]]
-	e, err := format.FromRow(r)
+func (c *rowChecker) confrontSuspects(r format.Fields) error {
+	b := c.batches[r.Get(format.FieldBatch)]
+	e, err := r.Event()
 	suspects := c.suspects[requestKey(&e)]
-	if b == nil || err != nil || len(suspects) == 0 || format.IsReplayed(r) {
+	if b == nil || err != nil || len(suspects) == 0 || r.IsReplayed() {
 		return nil
 	}
 	if _, covered, _ := b.Find(r); covered {
@@ -161,14 +159,15 @@ func isChange(e *event.Event) bool {
 }
 
 // explainBatch finds the seals of batches that have no trusted one.
-func (c *rowChecker) explainBatch(r format.Row) error {
-	if c.others[r[format.FieldBatch]] != sealMissing {
+func (c *rowChecker) explainBatch(r format.Fields) error {
+	batch := strings.Clone(r.Get(format.FieldBatch))
+	if c.others[batch] != sealMissing {
 		return nil
 	}
-	if c.links[format.TextDigest([]byte(r[format.FieldSeal]))] != nil {
-		c.others[r[format.FieldBatch]] = sealUntrusted
-	} else if !c.export && format.SignerOf(r) != nil {
-		c.others[r[format.FieldBatch]] = sealLate
+	if c.links[format.TextDigest([]byte(r.Get(format.FieldSeal)))] != nil {
+		c.others[batch] = sealUntrusted
+	} else if !c.export && format.SignerOf(r.Row()) != nil {
+		c.others[batch] = sealLate
 	}
 	return nil
 }

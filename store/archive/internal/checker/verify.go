@@ -61,10 +61,10 @@ const (
 )
 
 // A rowSource streams the rows of one kind from whole days, in any order.
-type rowSource func(kind rowKind, handle func(format.Row) error) error
+type rowSource func(kind rowKind, handle func(format.Fields) error) error
 
-// A checker first reads every seal and decides which to trust (verify_seals.go). Then it compares rows with seals, a day
-// at a time (verify_rows.go), and the remaining rows with the signed ones (verify_unsigned.go).
+// A checker first reads every seal and decides which to trust (seals.go). Then it compares rows with seals, a day
+// at a time (rows.go), and the remaining rows with the signed ones (unsigned.go).
 type checker struct {
 	VerifyOptions
 	tally
@@ -141,7 +141,7 @@ func Verify(ctx context.Context, a *search.Archive, o VerifyOptions) (Verdict, e
 	}
 	var sources []rowSource
 	for _, day := range slices.Backward(days) {
-		sources = append(sources, func(kind rowKind, handle func(format.Row) error) error {
+		sources = append(sources, func(kind rowKind, handle func(format.Fields) error) error {
 			return readDay(ctx, a, day, kind, rowsTogether, handle, c.changes.endWindow)
 		})
 	}
@@ -167,11 +167,11 @@ func (k rowKind) selection() (source, filter string) {
 }
 
 // readDay calls handle with each row of one kind on a day. It reads windows newest first, and calls endWindow after each.
-func readDay(ctx context.Context, a *search.Archive, day time.Time, kind rowKind, together int, handle func(format.Row) error, endWindow func() error) error {
+func readDay(ctx context.Context, a *search.Archive, day time.Time, kind rowKind, together int, handle func(format.Fields) error, endWindow func() error) error {
 	source, filter := kind.selection()
-	windows, err := splitDay(ctx, a, day, source, filter, together)
+	windows, err := a.Split(ctx, wholeDay(day), source, filter, together)
 	for _, w := range windows {
-		if err := a.Scan(ctx, w.From, w.To, source, filter, handle); err != nil {
+		if err := a.ScanFields(ctx, w.Range, source, filter, handle); err != nil {
 			return err
 		}
 		if err := endWindow(); err != nil {
@@ -181,21 +181,7 @@ func readDay(ctx context.Context, a *search.Archive, day time.Time, kind rowKind
 	return err
 }
 
-// splitDay splits a day into ranges of about so many matching rows, newest first. There are none if it has no such rows.
-func splitDay(ctx context.Context, a *search.Archive, day time.Time, source, filter string, together int) (windows []timing.Range, err error) {
-	counts, rows, to := map[time.Time]int{}, 0, day.Add(timing.Day)
-	if err := a.Count(ctx, day, to, source, filter, "10s", counts); err != nil {
-		return nil, err
-	}
-	for i, from := range slices.Backward(slices.SortedFunc(maps.Keys(counts), time.Time.Compare)) {
-		if rows += counts[from]; i == 0 {
-			windows = append(windows, timing.Range{From: day, To: to})
-		} else if rows >= together {
-			windows, to, rows = append(windows, timing.Range{From: from, To: to}), from, 0
-		}
-	}
-	return windows, nil
-}
+func wholeDay(day time.Time) timing.Range { return timing.Range{From: day, To: day.Add(timing.Day)} }
 
 // daysWithRows are those with rows of this cluster, the oldest first.
 func daysWithRows(ctx context.Context, a *search.Archive) ([]time.Time, error) {

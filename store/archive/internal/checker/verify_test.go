@@ -250,7 +250,7 @@ func TestADayIsReadInSeveralQuestionsEachRowOnce(t *testing.T) {
 	v.Show()
 	for _, together := range []int{1, 7, 1000} {
 		seen := map[string]int{}
-		require.NoError(t, checker.ReadDay(t.Context(), v.Archive(), day, checker.UnbatchedRows, together, func(r format.Row) error { seen[r[format.FieldEventID]]++; return nil }, func() error { return nil }))
+		require.NoError(t, checker.ReadDay(t.Context(), v.Archive(), day, checker.UnbatchedRows, together, func(r format.Fields) error { seen[r.Get(format.FieldEventID)]++; return nil }, func() error { return nil }))
 		assert.Len(t, seen, 101)
 		for _, times := range seen {
 			assert.Equal(t, 1, times)

@@ -84,6 +84,7 @@ func Run(ctx context.Context, w Writer, o writer.Options) {
 func (d *deriver) step(ctx context.Context) (more bool, err error) {
 	horizon, err := d.observe(ctx)
 	if err == nil {
+		d.readBack(ctx)
 		err = d.announce(ctx)
 	}
 	if err != nil {
@@ -145,7 +146,7 @@ func (d *deriver) observe(ctx context.Context) (horizon time.Time, err error) {
 		queueing = queueing || waiting >= d.options.Batch || waiting > 0 && (!known || acknowledged < expected)
 		d.expected[consumer] = acknowledged + uint64(waiting)
 	}
-	if err := errors.Join(d.addGaps(ctx), d.addBatches(ctx, now)); err != nil {
+	if err := errors.Join(d.addGaps(ctx), d.addBatches(ctx)); err != nil {
 		return horizon, err
 	}
 	stored, waiting, err := d.options.Stream.Progress(ctx, stream.ArchiverBatches)
@@ -162,11 +163,12 @@ func (d *deriver) observe(ctx context.Context) (horizon time.Time, err error) {
 }
 
 // addBatches adds a period for each batch that any replica has sealed since the last call.
-func (d *deriver) addBatches(ctx context.Context, now time.Time) error {
+func (d *deriver) addBatches(ctx context.Context) error {
 	batches, err := d.writer.Follow(ctx)
 	if err != nil {
 		return err
 	}
+	now := time.Now()        // after every batch that Follow has returned
 	if !batches.Continuous { // these two periods include the known gaps and batches
 		recent := now.Add(-d.options.Deadline)
 		d.schedule = schedule{waiting: periods{
@@ -180,10 +182,11 @@ func (d *deriver) addBatches(ctx context.Context, now time.Time) error {
 		p := period{Range: timing.Range{From: b.First, To: b.Last}, after: b.Sequence, sealed: b.SealedAt}
 		p.From, p.To = p.From.Add(-attribution.CommitAfter), p.To.Add(time.Microsecond) // a commit decides about an earlier request
 		if p.To.After(now) {                                                            // events from a fast clock must not hold up the others
-			d.waiting = append(d.waiting, period{Range: timing.Range{From: now, To: p.To}, after: p.after, sealed: p.sealed})
+			d.addEvidence(period{Range: timing.Range{From: now, To: p.To}, after: p.after, sealed: p.sealed})
 			p.From, p.To = timing.Earliest(p.From, now), now
 		}
-		d.waiting, d.span.Until = append(d.waiting, p), timing.Latest(d.span.Until, p.sealed.Add(time.Microsecond))
+		d.addEvidence(p)
+		d.span.Until = timing.Latest(d.span.Until, p.sealed.Add(time.Microsecond))
 	}
 	d.sequence = batches.Sequence
 	return nil
@@ -198,14 +201,14 @@ func (d *deriver) addGaps(ctx context.Context) error {
 	for _, g := range gaps {
 		if !slices.ContainsFunc(d.gaps, func(known gap.Gap) bool { return known.From.Equal(g.From) && known.End().Equal(g.End()) }) {
 			from, until := g.Window()
-			d.waiting = append(d.waiting, period{Range: timing.Range{From: from.Add(-attribution.CommitAfter), To: timing.Earliest(until.Add(attribution.CommitBefore), time.Now())}})
+			d.addEvidence(period{Range: timing.Range{From: from.Add(-attribution.CommitAfter), To: timing.Earliest(until.Add(attribution.CommitBefore), time.Now())}})
 		}
 	}
 	d.gaps = gaps
 	return nil
 }
 
-// reconcile writes the missing rows of a chunk. If there are any, the chunk is compared again when they are stored.
+// reconcile writes the missing rows of a chunk. If there are any, the chunk is checked again when they are stored.
 func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time) error {
 	o := search.ChangeOptions{Own: d.options.Own, JoinOptions: attribution.JoinOptions{Now: horizon.Add(d.options.Deadline), Deadline: d.options.Deadline}}
 	querying, cancel := context.WithTimeout(ctx, queriesTimeout)
@@ -272,6 +275,10 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 		return err
 	}
 	chunk.after, chunk.writes, chunk.failures = d.writer.State().Sequence, chunk.writes+1, 0
+	if chunk.writes == 1 && d.isUntouched(chunk) {
+		d.written = append(d.written, newWrittenChunk(chunk, rows))
+		return nil
+	}
 	d.waiting = append(d.waiting, chunk)
 	return nil
 }
@@ -285,6 +292,9 @@ func (d *deriver) announce(ctx context.Context) error {
 	}
 	for _, p := range slices.Concat(d.waiting, d.recent, d.old) {
 		span.Until = timing.Earliest(span.Until, p.sealed)
+	}
+	for _, w := range d.written {
+		span.Until = timing.Earliest(span.Until, w.sealed)
 	}
 	c := d.writer.State()
 	changed := span.Until.After(c.Derived.Until) || isFuture(c.Derived.Until)

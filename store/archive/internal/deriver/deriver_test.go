@@ -343,3 +343,14 @@ func TestSealsRecordTheRetention(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "Removed", archivetest.Findings(verdict), "the day cannot have expired")
 }
+
+func TestBackfillReadsEachEventOnce(t *testing.T) {
+	t.Parallel()
+	v, s := archivetest.StartVictoriaLogs(t), archivetest.OpenStream(t, t.TempDir())
+	const mints = 50
+	require.NoError(t, writer.Import(t.Context(), v.Archive(), archivetest.Key, archivetest.SpreadMints(archivetest.ChangeEpoch, mints)))
+	counter := &archivetest.Spy{}
+	runPass(t, counter.Archive(v), s)
+	assertOneRowEach(v, mints)
+	assert.EqualValues(t, 2*mints+mints, counter.Rows.Load(), "each request, commit and change row")
+}

@@ -64,6 +64,9 @@ func (q periods) merged() (merged periods) {
 type schedule struct {
 	waiting     periods
 	recent, old periods // due
+
+	written     []writtenChunk // in the order of their batches
+	touchedFrom time.Time      // the earliest time that a batch or gap since the start concerns; zero if there was none
 }
 
 // plan refills the empty queues with the periods that are due. Until then they wait, and merge with newer ones.

@@ -15,12 +15,12 @@ func DependsOnDayBefore(c *attribution.Change, midnight time.Time) bool {
 }
 
 // RecordOf classifies the event of a row for the join.
-func RecordOf(r Row, e event.Event, own attribution.Identities, signature attribution.Signature) attribution.Record {
+func RecordOf(r Fields, e event.Event, own attribution.Identities, signature attribution.Signature) attribution.Record {
 	e.Source = ReplaySource
 	record := attribution.Record{Event: e, Class: attribution.Classify(&e, own), Signature: signature}
-	record.FiledAt, _ = ReadTime(r, FieldTime) // rows are sorted by it
-	if signature != attribution.Unsigned {     // the archiver knew the components' usernames at the time
-		record.Class.Origin = cmp.Or(attribution.Origin(r[attribution.FieldOrigin]), record.Class.Origin)
+	record.FiledAt, _ = r.Time(FieldTime)  // rows are sorted by it
+	if signature != attribution.Unsigned { // the archiver knew the components' usernames at the time
+		record.Class.Origin = cmp.Or(attribution.Origin(r.Get(attribution.FieldOrigin)), record.Class.Origin)
 	}
 	return record
 }

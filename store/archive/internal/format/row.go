@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,8 +11,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	jsonv2 "github.com/go-json-experiment/json"
 
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -48,7 +45,7 @@ var ErrTooLong = fmt.Errorf("event is longer than the %d bytes of a line of the 
 // A Row is an event as VictoriaLogs has it: flat, and every value a string. An empty value is an absent one.
 type Row = map[string]string
 
-// Names of fields that are looked for. The others stand in toRow and fromRow.
+// Names of fields that are looked for. The others stand in ToRow and Fields.Event.
 const (
 	FieldTime        = "_time"
 	FieldMessage     = "_msg"
@@ -75,7 +72,7 @@ const (
 	noURI = "-"
 )
 
-// Encode is encode for an archiver that may know which users are mintlog.
+// Encode returns the row of an event and its line, shrunk if it would be too long. own are mintlog's users, if they are known.
 func Encode(cluster string, own attribution.Identities, e *event.Event) (Row, []byte, error) {
 	r := ToRow(cluster, e)
 	classify(r, e, own)
@@ -114,14 +111,20 @@ func MarshalLine(v any) []byte {
 	return b.Bytes()
 }
 
+// A text is a field of a row, and the string in an event that has the same value.
+type text struct {
+	name  string
+	value *string
+}
+
 // texts are what a row has as the event, its object and its answer have it.
-func texts(e *event.Event, object *event.ObjectRef, answer *event.ResponseStatus) map[string]*string {
-	return map[string]*string{
-		"stage": (*string)(&e.Stage), "verb": &e.Verb, FieldAuditID: &e.AuditID, FieldAgent: &e.UserAgent, "source": &e.Source,
-		FieldGroup: &object.APIGroup, "objectRef.apiVersion": &object.APIVersion, "objectRef.uid": &object.UID, FieldResource: &object.Resource,
-		FieldSubresource: &object.Subresource, FieldNamespace: &object.Namespace, FieldName: &object.Name,
-		"responseStatus.status": &answer.Status, "responseStatus.reason": &answer.Reason, "responseStatus.message": &answer.Message,
-		"responseStatus.details.uid": &answer.Details.UID,
+func texts(e *event.Event, object *event.ObjectRef, answer *event.ResponseStatus) [16]text {
+	return [...]text{
+		{"stage", (*string)(&e.Stage)}, {"verb", &e.Verb}, {FieldAuditID, &e.AuditID}, {FieldAgent, &e.UserAgent}, {"source", &e.Source},
+		{FieldGroup, &object.APIGroup}, {"objectRef.apiVersion", &object.APIVersion}, {"objectRef.uid", &object.UID}, {FieldResource, &object.Resource},
+		{FieldSubresource, &object.Subresource}, {FieldNamespace, &object.Namespace}, {FieldName, &object.Name},
+		{"responseStatus.status", &answer.Status}, {"responseStatus.reason", &answer.Reason}, {"responseStatus.message", &answer.Message},
+		{"responseStatus.details.uid", &answer.Details.UID},
 	}
 }
 
@@ -139,8 +142,8 @@ func ToRow(cluster string, e *event.Event) Row {
 		FieldEventID:  e.Identity(),
 		"operation":   operationOf(e),
 	}
-	for name, value := range texts(e, cmp.Or(e.ObjectRef, &event.ObjectRef{}), cmp.Or(e.ResponseStatus, &event.ResponseStatus{})) {
-		r[name] = *value
+	for _, t := range texts(e, cmp.Or(e.ObjectRef, &event.ObjectRef{}), cmp.Or(e.ResponseStatus, &event.ResponseStatus{})) {
+		r[t.name] = *t.value
 	}
 	putUser(r, "user_", &e.User)
 	if e.ImpersonatedUser != nil {
@@ -222,88 +225,11 @@ func joinList(list []string) string {
 	return strings.TrimSuffix(string(MarshalLine(list)), "\n")
 }
 
-// splitList reads what joinList wrote; anything else is a list of that one.
-func splitList(s string) []string {
-	if s == "" {
-		return nil
-	}
-	var list []string
-	if err := jsonv2.Unmarshal([]byte(s), &list); err != nil {
-		return []string{s}
-	}
-	return list
-}
-
-// FromRow reads an event, written by this package or by Cozystack's pipeline, which keeps the time of reception in
-// _time only, and may do so as a number of seconds, whose last digits are off by less than half a microsecond.
-func FromRow(r Row) (event.Event, error) {
-	received, err := ReadTime(r, FieldReceived)
-	if r[FieldReceived] == "" {
-		received, err = ReadTime(r, FieldTime)
-		received = received.Round(time.Microsecond)
-	}
-	staged, wrong := ReadTime(r, FieldStaged)
-	if err := errors.Join(err, wrong); err != nil {
-		return event.Event{}, err
-	}
-	e := event.Event{
-		RequestURI:               r[FieldMessage],
-		User:                     userOf(r, "user_"),
-		SourceIPs:                splitList(r["sourceIPs"]),
-		Annotations:              under(r, "annotations.", func(s string) string { return s }),
-		RequestReceivedTimestamp: received,
-		StageTimestamp:           staged,
-	}
-	var object event.ObjectRef
-	var answer event.ResponseStatus
-	for name, value := range texts(&e, &object, &answer) {
-		*value = r[name]
-	}
-	if e.RequestURI == noURI {
-		e.RequestURI = ""
-	}
-	if r[fieldImpersonated] != "" || r[FieldEffective] != "" {
-		u := userOf(r, "impersonatedUser.")
-		e.ImpersonatedUser = &u
-	}
-	if object != (event.ObjectRef{}) {
-		e.ObjectRef = &object
-	}
-	if code := r[FieldCode]; code != "" || answer != (event.ResponseStatus{}) {
-		e.ResponseStatus = &answer
-		if answer.Code, err = strconv.Atoi(cmp.Or(code, "0")); err != nil {
-			return event.Event{}, errors.New(FieldCode + " is no number")
-		}
-	}
-	return e, nil
-}
-
-func userOf(r Row, prefix string) event.User {
-	return event.User{
-		Username: r[prefix+"username"],
-		UID:      r[prefix+"uid"],
-		Groups:   splitList(r[prefix+"groups"]),
-		Extra:    under(r, prefix+"extra.", splitList),
-	}
-}
-
-// under collects the fields whose names begin with prefix.
-func under[V any](r Row, prefix string, read func(string) V) map[string]V {
-	var m map[string]V
-	for name, value := range r {
-		if key, ok := strings.CutPrefix(name, prefix); ok {
-			if m == nil {
-				m = map[string]V{}
-			}
-			m[key] = read(value)
-		}
-	}
-	return m
-}
-
 // ReadTime parses a field of a row as a time in UTC.
-func ReadTime(r Row, name string) (time.Time, error) {
-	t, err := time.Parse(time.RFC3339Nano, r[name])
+func ReadTime(r Row, name string) (time.Time, error) { return parseTime(name, r[name]) }
+
+func parseTime(name, value string) (time.Time, error) {
+	t, err := time.Parse(time.RFC3339Nano, value)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%s is no time", name)
 	}
@@ -344,7 +270,3 @@ func cut(s string) string {
 	}
 	return s[:end]
 }
-
-// IsReplayed reports whether a row was archived from a replay. Its seal proves only that the replay read some row with the
-// same content, which anyone with insert access could have written.
-func IsReplayed(r Row) bool { return r["source"] == ReplaySource }

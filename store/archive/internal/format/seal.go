@@ -140,19 +140,21 @@ func TextDigest(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// RowDigest is that of what a row says, as it is sent and as VictoriaLogs answers it. The batch is not part of it: the seal
+// A Digest identifies a row in its seal.
+type Digest = [digestSize]byte
+
+// RowDigest is Fields.Digest for a map.
+func RowDigest(r Row) Digest { return FieldsOf(r).Digest() }
+
+// Digest is that of what a row says, as it is sent and as VictoriaLogs answers it. The batch is not part of it: the seal
 // tells which one it belongs to.
-func RowDigest(r Row) [digestSize]byte {
-	names := make([]string, 0, len(r))
-	for name, value := range r {
-		if value != "" && name != "_stream" && name != "_stream_id" && name != FieldBatch {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
+func (f Fields) Digest() Digest {
 	canonical := make([]byte, 0, 2<<10) // each part behind its length, so that no two rows look alike
-	for _, name := range names {
-		value := r[name]
+	for _, field := range f {
+		name, value := field.Name, field.Value
+		if value == "" || name == "_stream" || name == "_stream_id" || name == FieldBatch {
+			continue
+		}
 		if name == FieldTime {
 			value = canonicalTime(value)
 		}
@@ -161,7 +163,7 @@ func RowDigest(r Row) [digestSize]byte {
 		}
 	}
 	sum := sha256.Sum256(canonical)
-	return [digestSize]byte(sum[:digestSize])
+	return Digest(sum[:digestSize])
 }
 
 // canonicalTime is one way to write a time, of which there are several.

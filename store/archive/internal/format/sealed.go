@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -114,7 +113,7 @@ func NewSealedBatch(s *Seal, sealRow Row) *SealedBatch {
 			if b.Added == nil {
 				b.Added = Row{}
 			}
-			b.Added[name] = value
+			b.Added[strings.Clone(name)] = strings.Clone(value) // without the seal's text
 		}
 	}
 	return b
@@ -125,17 +124,16 @@ func CompareDigests(a, b [digestSize]byte) int { return bytes.Compare(a[:], b[:]
 
 // Find returns the index of a row's digest, and whether the seal covers the row. extended is true if the row matches only
 // without the fields that a proxy added.
-func (b *SealedBatch) Find(r Row) (index int, covered, extended bool) {
+func (b *SealedBatch) Find(r Fields) (index int, covered, extended bool) {
 	if !HasOwnStream(r) {
 		return 0, false, false
 	}
 	if index, covered = b.lookUp(r); covered || b.Added == nil {
 		return index, covered, false
 	}
-	original := maps.Clone(r)
-	maps.DeleteFunc(original, func(name, value string) bool { return b.Added[name] == value && !isQueried(name) })
-	with, _ := FromRow(r)
-	without, _ := FromRow(original)
+	original := slices.DeleteFunc(slices.Clone(r), func(f Field) bool { return b.Added[f.Name] == f.Value && !isQueried(f.Name) })
+	with, _ := r.Event()
+	without, _ := original.Event()
 	if !reflect.DeepEqual(with, without) { // the added fields change the meaning
 		return 0, false, false
 	}
@@ -146,8 +144,8 @@ func (b *SealedBatch) Find(r Row) (index int, covered, extended bool) {
 // isQueried reports whether a field is one that queries rely on, although no event is read from it.
 func isQueried(name string) bool { return name == "operation" || strings.HasPrefix(name, "class.") }
 
-func (b *SealedBatch) lookUp(r Row) (index int, covered bool) {
-	return slices.BinarySearchFunc(b.Digests, RowDigest(r), CompareDigests)
+func (b *SealedBatch) lookUp(r Fields) (index int, covered bool) {
+	return slices.BinarySearchFunc(b.Digests, r.Digest(), CompareDigests)
 }
 
 // StreamFields become a row's stream labels. They are sorted, as VictoriaLogs prints them.
@@ -155,12 +153,18 @@ var StreamFields = []string{"log_source", "stage", "verb"}
 
 // HasOwnStream reports whether a row has the stream labels that mintlog gives it. Queries select by these labels, so
 // changing them hides a row. An export may omit the field.
-func HasOwnStream(r Row) bool {
-	labels := make([]string, 0, len(StreamFields))
+func HasOwnStream(r Fields) bool {
+	own := append(make([]byte, 0, 128), '{')
 	for _, name := range StreamFields {
-		if r[name] != "" {
-			labels = append(labels, name+"="+strconv.Quote(r[name]))
+		value := r.Get(name)
+		if value == "" {
+			continue
 		}
+		if len(own) > 1 {
+			own = append(own, ',')
+		}
+		own = strconv.AppendQuote(append(append(own, name...), '='), value)
 	}
-	return r["_stream"] == "" || r["_stream"] == "{"+strings.Join(labels, ",")+"}"
+	stream := r.Get("_stream")
+	return stream == "" || stream == string(append(own, '}'))
 }

@@ -27,7 +27,7 @@ func (a *Archive) CompareChanges(ctx context.Context, chunk timing.Range, o Chan
 	if err != nil {
 		return err
 	}
-	return signed.ListChanges(ctx, Query{Start: chunk.From, End: chunk.To, manyRows: true}, o, func(c *attribution.Change) error {
+	return signed.ListChanges(ctx, Query{Start: chunk.From, End: chunk.To, countFirst: true}, o, func(c *attribution.Change) error {
 		if !cutOff || !format.DependsOnDayBefore(c, chunk.From.Truncate(timing.Day)) {
 			comparison.AddChange(c)
 		}

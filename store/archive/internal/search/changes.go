@@ -27,11 +27,11 @@ type ChangeOptions struct {
 // ListChanges calls handle with every change that the query selects, newest first, and returns handle's first error.
 func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, handle func(*attribution.Change) error) error {
 	add, flush := selectionOf(q).Joiner(o.JoinOptions, handle)
-	err := a.records(ctx, Widened(q), o.Keys, func(r format.Row, signed bool) error {
+	err := a.records(ctx, Widened(q), o.Keys, func(r format.Fields, signed bool) error {
 		if a.trusts != nil && !signed {
 			return nil
 		}
-		e, err := format.FromRow(r)
+		e, err := r.Event()
 		if err != nil {
 			return nil // not an audit event
 		}

@@ -20,8 +20,9 @@ type Query struct {
 	// KMS asks for changes of KMSSecrets and for writes of Secrets from a KMS instead, and looks at no Credential.
 	KMS bool
 
-	page     int  // how many rows are asked for at a time; 0: pageSize
-	manyRows bool // one page is unlikely to hold all rows
+	page       int  // how many rows are asked for at a time; 0: pageSize
+	manyRows   bool // one page is unlikely to hold all rows
+	countFirst bool // all rows will be read, so it pays to count them and split the range
 }
 
 // within begins every filter: the rows of this cluster, of one sort, from start on and before end. Rows that name no

@@ -3,12 +3,12 @@ package search
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/mintlog/mintlog/store/archive/internal/format"
+	"github.com/mintlog/mintlog/store/archive/internal/timing"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -30,6 +30,9 @@ func (a *Archive) query(ctx context.Context, found *results, tries int) error {
 
 // pages calls handle with the rows of a query, newest first. It requests each page up to tries times.
 func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*filed) error) error {
+	if q.countFirst {
+		return a.countedPages(ctx, q, tries, handle)
+	}
 	size := cmp.Or(q.page, pageSize)
 	return a.EachWindow(ctx, q.Start, q.End, func(from, to time.Time) error {
 		for q.Start, q.End = from, to; ; {
@@ -56,6 +59,25 @@ func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*
 	})
 }
 
+// countedPages splits a query into windows that each fit a page, so that VictoriaLogs need not sort them. It reads
+// the next page while handle has the previous one.
+func (a *Archive) countedPages(ctx context.Context, q Query, tries int, handle func([]*filed) error) error {
+	windows, err := a.Split(ctx, timing.Range{From: q.Start, To: q.End}, format.LogSource, Filter(q), q.page*3/4)
+	if err != nil {
+		return err
+	}
+	q.countFirst = false
+	return readAhead(ctx, 0, func(ctx context.Context, send func([]*filed)) error {
+		for _, w := range windows {
+			q.Start, q.End, q.manyRows = w.From, w.To, w.Rows >= q.page
+			if err := a.pages(ctx, q, tries, func(page []*filed) error { send(page); return nil }); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, handle)
+}
+
 // pageSize is how many rows are asked for at a time; a row has at most maxLine bytes. A page whose rows are all of one
 // time is asked for again twice as long.
 const pageSize = 200
@@ -63,7 +85,7 @@ const pageSize = 200
 // A filed is a row of a page, read.
 type filed struct {
 	at  time.Time // that it is filed under
-	row format.Row
+	row format.Fields
 }
 
 // microsecond is the same for all copies of an event, although some pipelines store times as floating-point seconds.
@@ -91,12 +113,17 @@ const withoutOthers = " | delete _stream, _stream_id, log_source, kind, level, c
 
 func (a *Archive) collect(ctx context.Context, logsQL string) ([]*filed, error) {
 	var page []*filed
-	err := a.Rows(ctx, logsQL, func(r format.Row) error {
-		at, err := format.ReadTime(r, format.FieldTime)
+	var decoder format.Decoder
+	err := a.Lines(ctx, logsQL, func(line []byte) error {
+		r, err := decoder.Decode(line)
 		if err != nil {
 			return err
 		}
-		page = append(page, &filed{at, maps.Clone(r)})
+		at, err := r.Time(format.FieldTime)
+		if err != nil {
+			return err
+		}
+		page = append(page, &filed{at, r})
 		return nil
 	})
 	return page, err
@@ -115,7 +142,7 @@ func (f *results) takePage(ctx context.Context, page []*filed) error {
 	for len(page) > 0 {
 		var signed, others []*event.Event
 		for at := page[0].microsecond(); len(page) > 0 && page[0].microsecond().Equal(at); page = page[1:] {
-			e, unreadable := format.FromRow(page[0].row)
+			e, unreadable := page[0].row.Event()
 			switch covered, err := f.seals.covers(ctx, page); {
 			case err != nil:
 				return err

@@ -31,7 +31,7 @@ func (a *Archive) trustsSeal(r format.Row) (bool, error) {
 
 // records calls handle with each row that the query's filter selects, newest first and with duplicates. signed is true if
 // a seal signed by one of the keys covers the row.
-func (a *Archive) records(ctx context.Context, q Query, keys []ed25519.PublicKey, handle func(r format.Row, signed bool) error) error {
+func (a *Archive) records(ctx context.Context, q Query, keys []ed25519.PublicKey, handle func(r format.Fields, signed bool) error) error {
 	a = a.WithKeys(keys)
 	seals := sealCache{archive: a}
 	return a.pages(ctx, q, 1, func(page []*filed) error {
@@ -67,14 +67,14 @@ type batchOnDay struct {
 
 // batchOf returns false for a row that cannot belong to a batch.
 func batchOf(r *filed) (batchOnDay, bool) {
-	name := r.row[format.FieldBatch]
+	name := r.row.Get(format.FieldBatch)
 	return batchOnDay{name, r.at.Truncate(timing.Day)}, len(name) == format.IDLength && strings.Trim(name, format.IDAlphabet) == ""
 }
 
 // covers reports whether a valid seal vouches for the first of the rows. The others will be asked about next.
 func (c *sealCache) covers(ctx context.Context, rows []*filed) (bool, error) {
 	key, ok := batchOf(rows[0])
-	if !ok || !c.archive.checksSignatures() || format.IsReplayed(rows[0].row) {
+	if !ok || !c.archive.checksSignatures() || rows[0].row.IsReplayed() {
 		return false, nil
 	}
 	if _, fetched := c.batches[key]; !fetched {

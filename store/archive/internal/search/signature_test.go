@@ -33,8 +33,8 @@ func TestQueriesTellSignedRowsFromForgedOnes(t *testing.T) {
 		victorialogs.InsertUnsignedCopy(t, v.URL, original, format.Row{format.FieldUser: "ivan", format.FieldBatch: batch})
 	}
 	counts := map[string]int{}
-	require.NoError(t, search.Records(a, t.Context(), search.Query{}, keys, func(r format.Row, signed bool) error {
-		counts[fmt.Sprint(r[format.FieldUser], " ", signed)]++
+	require.NoError(t, search.Records(a, t.Context(), search.Query{}, keys, func(r format.Fields, signed bool) error {
+		counts[fmt.Sprint(r.Get(format.FieldUser), " ", signed)]++
 		return nil
 	}))
 	assert.Equal(t, map[string]int{"jane true": len(list), "ivan false": 3, "olga false": 1}, counts)

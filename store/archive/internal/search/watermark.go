@@ -88,7 +88,8 @@ type watermarkReader struct {
 
 func (w *watermarkReader) add(page []*filed) {
 	for _, f := range page {
-		run, key := format.ParseWatermark(f.row).Run, format.ClaimedKey(f.row)
+		r := f.row.Row()
+		run, key := format.ParseWatermark(r).Run, format.ClaimedKey(r)
 		isKnown := slices.ContainsFunc(w.periods, func(p coverage.Run) bool { return p.Contains(run) })
 		switch {
 		case isKnown, key == nil:
@@ -96,7 +97,7 @@ func (w *watermarkReader) add(page []*filed) {
 			if name := base64.StdEncoding.EncodeToString(key); len(w.untrusted) < maxExcludedKeys && !slices.Contains(w.untrusted, name) {
 				w.untrusted = append(w.untrusted, name)
 			}
-		case format.IsSignedWatermark(f.row, w.cluster):
+		case format.IsSignedWatermark(r, w.cluster):
 			w.runs, w.periods = append(w.runs, run), coverage.Periods(append(w.periods, run))
 		}
 	}

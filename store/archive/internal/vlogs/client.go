@@ -118,6 +118,11 @@ func (a *Client) ask(ctx context.Context, doing, path string, header http.Header
 
 // Rows streams the rows of a LogsQL query. The next row overwrites the one before.
 func (a *Client) Rows(ctx context.Context, logsQL string, handle func(Row) error) error {
+	return a.Lines(ctx, logsQL, asRows(handle))
+}
+
+// Lines is Rows for a caller who decodes the JSON. An error of handle means that the line is not a row of VictoriaLogs.
+func (a *Client) Lines(ctx context.Context, logsQL string, handle func([]byte) error) error {
 	const path = "/select/logsql/query"
 	// A cluster may be configured to omit the rows of a storage node that is down.
 	form := url.Values{"query": {logsQL}, "allow_partial_response": {"0"}}
@@ -126,7 +131,7 @@ func (a *Client) Rows(ctx context.Context, logsQL string, handle func(Row) error
 		return err
 	}
 	defer answer.Body.Close()
-	err = ReadRows(queryResponse{ctx, answer.Body}, handle)
+	err = ReadLines(queryResponse{ctx, answer.Body}, handle)
 	if errors.Is(err, errNoRow) {
 		return fmt.Errorf("query: %s: %w", strange(a.URL+path, answer), err)
 	}
@@ -135,14 +140,18 @@ func (a *Client) Rows(ctx context.Context, logsQL string, handle func(Row) error
 
 // ReadRows calls handle with the row on each line. The next row overwrites the one before.
 func ReadRows(answer io.Reader, handle func(Row) error) error {
+	return ReadLines(answer, asRows(handle))
+}
+
+func asRows(handle func(Row) error) func(line []byte) error {
 	r := Row{}
-	return ReadLines(answer, func(line []byte) error {
+	return func(line []byte) error {
 		clear(r)
 		if err := jsonv2.Unmarshal(line, &r, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); err != nil {
 			return err
 		}
 		return handle(r)
-	})
+	}
 }
 
 // ReadLines calls handle with each line that is not empty, which the next overwrites.

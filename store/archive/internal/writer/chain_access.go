@@ -57,7 +57,7 @@ func (a *Archiver) Follow(ctx context.Context) (NewBatches, error) {
 	return batches, nil
 }
 
-// AppendChanges signs change rows and appends them to the chain, except those that are in a batch after the sequence stored.
+// AppendChanges signs change rows in place and appends them to the chain, except those that are in a batch after the sequence stored.
 func (a *Archiver) AppendChanges(ctx context.Context, rows []change.Row, stored uint64) error {
 	return a.chain.appendChanges(ctx, rows, stored)
 }

@@ -6,7 +6,9 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"maps"
+	"runtime"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
@@ -41,17 +43,29 @@ func (a *Archiver) writeConclusive(ctx context.Context, events []*event.Event) {
 // out those that are in a batch after settled: VictoriaLogs may not have shown them yet.
 func (c *chain) appendChanges(ctx context.Context, rows []change.Row, settled uint64) error {
 	for some := range slices.Chunk(rows, changesPerBatch) {
-		entries := make([]format.Entry, len(some))
-		for i, r := range some {
-			r.Sign(c.key)
-			maps.DeleteFunc(r, func(_, value string) bool { return value == "" })
-			entries[i] = format.Entry{Identity: change.Identity(r["change_id"], r["revision"]), At: r.Time(), Line: format.MarshalLine(r)}
-		}
-		if err := c.appendChangeEntries(ctx, entries, settled); err != nil {
+		if err := c.appendChangeEntries(ctx, signChanges(some, c.key), settled); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// signChanges signs rows in place, on all cores.
+func signChanges(rows []change.Row, key ed25519.PrivateKey) []format.Entry {
+	entries, workers := make([]format.Entry, len(rows)), min(runtime.GOMAXPROCS(0), len(rows))
+	var signing sync.WaitGroup
+	for worker := range workers {
+		signing.Go(func() {
+			for i := worker; i < len(rows); i += workers {
+				r := rows[i]
+				r.Sign(key)
+				maps.DeleteFunc(r, func(_, value string) bool { return value == "" })
+				entries[i] = format.Entry{Identity: change.Identity(r["change_id"], r["revision"]), At: r.Time(), Line: format.MarshalLine(r)}
+			}
+		})
+	}
+	signing.Wait()
+	return entries
 }
 
 func (c *chain) appendChangeEntries(ctx context.Context, entries []format.Entry, settled uint64) error {
