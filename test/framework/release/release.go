@@ -38,17 +38,35 @@ func (r Release) Program(t *testing.T, name string) string {
 		require.FileExists(t, program)
 		return program
 	}
+	return r.build(t, "cmd/"+name, nil)
+}
+
+// Driver builds a main package of the current tree, given by its path in the module, against the release's Go API.
+// It always needs the git history.
+func (r Release) Driver(t *testing.T, directory string) string {
+	t.Helper()
+	need.Extended(t)
+	return r.build(t, "driver", func(source string) []string { return []string{"cp", "-r", directory, filepath.Join(source, "driver")} })
+}
+
+// build compiles a package in the release's source. prepare, if not nil, returns a command to run before.
+func (r Release) build(t *testing.T, directory string, prepare func(source string) []string) string {
+	t.Helper()
 	need.Command(t, "the history is needed: run git fetch --unshallow", "git", "cat-file", "-e", r.Commit)
 	root, err := process.Root()
 	require.NoError(t, err)
 	source := t.TempDir()
-	archive, program := filepath.Join(source, "source.tar"), filepath.Join(source, name)
-	for _, line := range [][]string{
+	archive, program := filepath.Join(source, "source.tar"), filepath.Join(t.TempDir(), filepath.Base(directory))
+	lines := [][]string{
 		{"git", "archive", "--output", archive, r.Commit, ":!test", ":!docs"},
 		{"tar", "-xf", archive, "-C", source},
 		{"cp", "go.mod", "go.sum", source},
-		{"go", "-C", source, "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", program, "./cmd/" + name},
-	} {
+	}
+	if prepare != nil {
+		lines = append(lines, prepare(source))
+	}
+	lines = append(lines, []string{"go", "-C", source, "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", program, "./" + directory})
+	for _, line := range lines {
 		command := exec.CommandContext(t.Context(), line[0], line[1:]...)
 		command.Dir = root
 		output, err := command.CombinedOutput()
