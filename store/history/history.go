@@ -5,6 +5,8 @@ package history
 import (
 	"encoding/json"
 	"errors"
+
+	jsonv2 "github.com/go-json-experiment/json"
 )
 
 // Annotation is the key under which a history stands on its account Secret.
@@ -115,6 +117,11 @@ func Parse(annotation string) (History, error) {
 	if annotation == "" {
 		return h, nil
 	}
+	// This decoder is faster, but accepts only what this release writes, which has no version.
+	if jsonv2.Unmarshal([]byte(annotation), &h, jsonv2.RejectUnknownMembers(true)) == nil {
+		return h, nil
+	}
+	h = History{}
 	if err := checkVersion(annotation); err != nil {
 		return History{}, err
 	}

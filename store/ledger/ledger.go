@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	jsonv2 "github.com/go-json-experiment/json"
 )
 
 // Annotation is the key under which a ledger stands on its account Secret, OriginAnnotation the key of the word for
@@ -126,11 +128,16 @@ const formatVersion = 2
 // Parse reads a ledger annotation. Every error wraps ErrBroken and quotes nothing of the annotation. Fields that a later
 // version may add are passed over.
 func Parse(annotation string) (Ledger, error) {
-	var stored struct {
+	type versioned struct {
 		Ledger
 		Version int `json:"version"`
 	}
-	err := json.Unmarshal([]byte(annotation), &stored)
+	var stored versioned
+	err := jsonv2.Unmarshal([]byte(annotation), &stored, jsonv2.RejectUnknownMembers(true))
+	if err != nil { // that decoder is faster, but accepts only what this release writes
+		stored = versioned{}
+		err = json.Unmarshal([]byte(annotation), &stored)
+	}
 	if err != nil { // a newer format may have changed any other field
 		_ = json.Unmarshal([]byte(annotation), &struct{ Version *int }{&stored.Version})
 	}
