@@ -57,6 +57,9 @@ func (r *Rebuild) Take(e event.Event) {
 		return
 	}
 	if e, ok := readable(e); ok && a.bears(e) {
+		if a.events == nil {
+			a.events = make([]event.Event, 0, 2*len(a.Ledger.Entries)) // a request and its commit
+		}
 		a.events = append(a.events, e)
 	}
 	if len(a.events) > a.enough {

@@ -68,7 +68,7 @@ func (r *Report) compare(a *account, o *Options) {
 	} else {
 		r.Accounts++
 		c.dropLaterEvents()
-		c.all = slices.Concat(c.events, c.unsigned)
+		c.all = append(slices.Clip(c.events), c.unsigned...)
 		c.shown, _ = history.Parse(a.secret.Annotations[history.Annotation]) // an unreadable one differs from any other
 		if different := c.judge(); different != nil {
 			r.Histories = append(r.Histories, *different)

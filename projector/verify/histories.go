@@ -23,6 +23,7 @@ import (
 const (
 	shardCount    = 128
 	maxOpenShards = 4
+	usualEvents   = 8        // of an account, for which room is allocated at once
 	blockBytes    = 64 << 10 // of records that are compressed together
 )
 
@@ -164,7 +165,7 @@ func decodeRecords(records []byte, accounts map[accountName]*account) (err error
 		kind, end := records[0], headerBytes+binary.BigEndian.Uint32(records[1:])
 		value := records[headerBytes:end]
 		if records = records[end:]; kind == secretRecord {
-			a := &account{}
+			a := &account{events: make([]event.Event, 0, usualEvents)}
 			err = a.secret.Unmarshal(value)
 			accounts[nameOfSecret(&a.secret)] = a
 			continue

@@ -292,5 +292,10 @@ func Plausible(t time.Time) bool { return t.UTC().Year() >= 1970 && t.UTC().Year
 
 // canonicalTime is what kube-apiserver's microseconds survive as in every source.
 func canonicalTime(t time.Time) string {
-	return t.UTC().Truncate(time.Microsecond).Format("2006-01-02T15:04:05.000000Z")
+	// The time package formats RFC 3339 several times as fast as a layout with six decimals.
+	text := t.UTC().AppendFormat(make([]byte, 0, 40), time.RFC3339)
+	dot := len(text) - len("Z")
+	text = strconv.AppendInt(text[:dot], int64(1_000_000+t.Nanosecond()/1000), 10)
+	text[dot] = '.' // in place of the 1 that keeps the leading zeros
+	return string(append(text, 'Z'))
 }
