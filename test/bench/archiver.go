@@ -19,34 +19,80 @@ import (
 	"github.com/mintlog/mintlog/test/framework/auditlog"
 )
 
+// archiveCosts are what one archive takes, from the archiver's restart to a verification.
+type archiveCosts struct {
+	firstRow, backfill time.Duration
+	backfillMemory     float64
+	verify             verifyCosts
+	rowsRead           int64 // by verify
+}
+
 // largeArchive takes all figures of a large archive from one, because filling it takes minutes.
-func (b *bencher) largeArchive(ctx context.Context) (figures []figure, err error) {
-	var baseline time.Duration
-	err = b.withArchived(ctx, "archive-tenth", b.options.archived/10, func(r *changesRun) (err error) {
-		baseline, err = r.firstDeferredRow(ctx)
+func (b *bencher) largeArchive(ctx context.Context) ([]figure, error) {
+	var tenth, whole, earlier archiveCosts
+	var queries []figure
+	events := wholeAccounts(b.options.archived)
+	err := b.withArchived(ctx, "archive-tenth", events/10, func(r *changesRun) error { return tenth.deriveAndVerify(ctx, r) })
+	if err != nil {
+		return nil, err
+	}
+	err = b.withArchived(ctx, "archive", events, func(r *changesRun) (err error) {
+		if err = whole.deriveAndVerify(ctx, r); err == nil {
+			queries, err = r.ask(ctx)
+		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	restart := func(r *changesRun, ctx context.Context) ([]figure, error) {
-		took, err := r.firstDeferredRow(ctx)
-		return []figure{{
-			fmt.Sprintf("first deferred row after a restart, on %d events without rows; baseline: a tenth", r.events),
-			took.Round(100 * time.Millisecond).String(), baseline.Round(100 * time.Millisecond).String(), ratio(took, baseline), "≤ 1.5",
-		}}, err
+	times := func(what string, took, baseline time.Duration, goal string) figure {
+		return figure{what, took.Round(100 * time.Millisecond).String(), baseline.Round(100 * time.Millisecond).String(), ratio(took, baseline), goal}
 	}
-	err = b.withArchived(ctx, "archive", b.options.archived, func(r *changesRun) error {
-		for _, measure := range []func(*changesRun, context.Context) ([]figure, error){restart, (*changesRun).backfill, (*changesRun).verifyRows, (*changesRun).ask} {
-			measured, err := measure(r, ctx)
-			if err != nil {
-				return err
-			}
-			figures = append(figures, measured...)
-		}
-		return nil
+	backfill := fmt.Sprintf("backfill of change rows for %d events, written and read back: ", events)
+	verify, stored := fmt.Sprintf("verify, %d events with change rows: ", events), events+events/2
+	figures := append([]figure{
+		times(fmt.Sprintf("first deferred row after a restart, on %d events without rows; baseline: a tenth", events), whole.firstRow, tenth.firstRow, "≤ 1.5"),
+		times(backfill+"time; baseline: a tenth", whole.backfill, tenth.backfill, "≤ 12"),
+		{backfill + "peak resident memory of mintlog archive", mib(whole.backfillMemory), "-", "-", "≤ 200 MiB"},
+		times(verify+"time; baseline: a tenth", whole.verify.time, tenth.verify.time, "≤ 12"),
+		{verify + "peak growth of resident memory", mib(whole.verify.memory), "-", "-", "≤ 200 MiB"},
+		{verify + "event and change rows read; baseline: stored", fmt.Sprint(whole.rowsRead), fmt.Sprint(stored), ratio(float64(whole.rowsRead), float64(stored)), "1"},
+	}, queries...)
+	if b.options.earlierMintlog == "" {
+		return figures, nil
+	}
+	err = b.withArchived(ctx, "archive-earlier", events, func(r *changesRun) error {
+		r.mintlog = b.options.earlierMintlog
+		return earlier.derive(ctx, r)
 	})
-	return figures, err
+	if err != nil {
+		return figures, err
+	}
+	return append(figures, times(backfill+"time; baseline: -earlier-mintlog", whole.backfill, earlier.backfill, "≤ 0.4")), nil
+}
+
+func (c *archiveCosts) derive(ctx context.Context, r *changesRun) (err error) {
+	if c.firstRow, err = r.firstDeferredRow(ctx); err != nil {
+		return err
+	}
+	c.backfill, c.backfillMemory, err = r.backfill(ctx)
+	return err
+}
+
+func (c *archiveCosts) deriveAndVerify(ctx context.Context, r *changesRun) error {
+	if err := c.derive(ctx, r); err != nil {
+		return err
+	}
+	fmt.Fprintln(os.Stderr, "verifying")
+	span, err := archive.ChangeRowSpan(ctx, r.stream)
+	if err != nil {
+		return err
+	}
+	record := &seals.Record{Keys: []ed25519.PublicKey{r.key.Public().(ed25519.PublicKey)}, ChangeRows: span}
+	counter := &rowCounter{}
+	c.verify, err = verifyAll(ctx, archive.New(r.logs.URL, archive.DefaultCluster, &http.Client{Transport: counter}), record, r.begin, r.accounts())
+	c.rowsRead = counter.Load()
+	return err
 }
 
 // withArchived archives events without their change rows, which leaves the next archiver the most to do. The NATS server is a
@@ -140,23 +186,6 @@ func (r *changesRun) burst(ctx context.Context, perSecond, seconds int) (float64
 		err = fmt.Errorf("%d change rows for one mint", rows)
 	}
 	return peak, err
-}
-
-func (r *changesRun) verifyRows(ctx context.Context) ([]figure, error) {
-	fmt.Fprintln(os.Stderr, "verifying")
-	span, err := archive.ChangeRowSpan(ctx, r.stream)
-	if err != nil {
-		return nil, err
-	}
-	record := &seals.Record{Keys: []ed25519.PublicKey{r.key.Public().(ed25519.PublicKey)}, ChangeRows: span}
-	counter := &rowCounter{}
-	took, resident, err := verifyAll(ctx, archive.New(r.logs.URL, archive.DefaultCluster, &http.Client{Transport: counter}), record, r.begin, r.accounts())
-	what, stored := fmt.Sprintf("verify, %d events with change rows: ", r.events), r.events+r.events/2
-	return []figure{
-		{what + "time", took.Round(time.Second).String(), "-", "-", "-"},
-		{what + "peak growth of resident memory", mib(resident), "-", "-", "≤ 200 MiB"},
-		{what + "event and change rows read; baseline: stored", fmt.Sprint(counter.Load()), fmt.Sprint(stored), ratio(float64(counter.Load()), float64(stored)), "1"},
-	}, err
 }
 
 // A rowCounter is a transport that counts the rows with an audit ID in its responses.

@@ -28,14 +28,15 @@ import (
 
 // options are what the command line says.
 type options struct {
-	applications int           // of the scenario of that name
-	events       int           // of the scenarios verify and changes
-	archived     int           // events of the scenario archive
-	denied       int           // requests a second of the scenario burst
-	burst        time.Duration // the longer of its two bursts
-	flood        time.Duration // how long the scenario of that name floods
-	profiles     string        // directory for CPU profiles; empty: none are taken
-	earlierAudit string
+	applications   int           // of the scenario of that name
+	events         int           // of the scenarios verify and changes
+	archived       int           // events of the scenario archive
+	denied         int           // requests a second of the scenario burst
+	burst          time.Duration // the longer of its two bursts
+	flood          time.Duration // how long the scenario of that name floods
+	profiles       string        // directory for CPU profiles; empty: none are taken
+	earlierAudit   string
+	earlierMintlog string
 }
 
 // A bencher holds what the scenarios share.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -39,6 +40,8 @@ type changesRun struct {
 	stream                 *stream.Stream
 	begin                  time.Time
 	events                 int
+
+	mintlog string // the archiver's program; empty: the current one
 }
 
 func (r *changesRun) accounts() int { return r.events / mintsEach / 2 }
@@ -128,7 +131,7 @@ func (r *changesRun) startArchiver(ctx context.Context) (*process.Process, error
 	if err != nil {
 		return nil, err
 	}
-	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: binary, LogFile: r.logFile, Arguments: []string{
+	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: cmp.Or(r.mintlog, binary), LogFile: r.logFile, Arguments: []string{
 		"archive", "--nats=" + r.nats, "--victorialogs=" + r.logs.URL, "--key-file=" + r.keyFile, "--own-user=" + auditlog.MintServer,
 		"--attribution-deadline=" + changesDeadline.String(), "--metrics-address=",
 	}})
@@ -146,27 +149,23 @@ func (r *changesRun) awaitRows(ctx context.Context, archiver *process.Process, s
 	return peak, nil
 }
 
-func (r *changesRun) backfill(ctx context.Context) ([]figure, error) {
+// backfill returns how long the archiver takes to write and announce all change rows, and its peak memory.
+func (r *changesRun) backfill(ctx context.Context) (took time.Duration, peak float64, err error) {
 	fmt.Fprintln(os.Stderr, "backfilling")
 	began := time.Now()
 	archiver, err := r.startArchiver(ctx)
 	if err != nil {
-		return nil, err
+		return 0, 0, err
 	}
 	defer archiver.Kill()
-	peak, err := r.awaitRows(ctx, archiver, began)
-	if err != nil {
-		return nil, err
+	if peak, err = r.awaitRows(ctx, archiver, began); err != nil {
+		return 0, 0, err
 	}
-	took := time.Since(began)
+	took = time.Since(began)
 	if rows := victorialogs.Rows(must{}, r.logs.URL, `{log_source="mintlog_change"} | stats count() rows`)[0]["rows"]; rows != fmt.Sprint(r.events/2+deferredRows) {
-		return nil, fmt.Errorf("the backfill wrote %s rows for %d mints", rows, r.events/2)
+		return 0, 0, fmt.Errorf("the backfill wrote %s rows for %d mints", rows, r.events/2)
 	}
-	what := fmt.Sprintf("backfill of change rows for %d events, written and read back: ", r.events)
-	return []figure{
-		{what + "time", took.Round(time.Second).String(), "-", "-", "-"},
-		{what + "peak resident memory of mintlog archive", mib(peak), "-", "-", "≤ 256 MiB"},
-	}, nil
+	return took, peak, nil
 }
 
 // ask times the queries, and how long a new mint takes to appear.

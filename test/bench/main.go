@@ -33,6 +33,7 @@ func main() {
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
 	flag.StringVar(&o.earlierAudit, "earlier-audit", "", "path of an earlier release's mintlog-audit, as a second baseline in the wholog scenario")
+	flag.StringVar(&o.earlierMintlog, "earlier-mintlog", "", "path of the mintlog of 0.6.0, as the baseline for deriving change rows in the archive scenario")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "bench: unexpected argument %q: select scenarios with -run\n", flag.Arg(0))

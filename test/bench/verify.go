@@ -1,11 +1,18 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"math"
+	"net/http"
+	"net/url"
 	"os"
 	"runtime/debug"
 	"strings"
@@ -34,7 +41,7 @@ const mintsEach = 5
 // accountSpacing spreads the mints of 100,000 accounts over the two hours until their next.
 const accountSpacing = 70 * time.Millisecond
 
-// verify archives what a stream holds, and checks it with the histories of its accounts. The Secrets are made here: what
+// verify archives what a stream holds, and checks it with the histories of its accounts. The Secrets are decoded from a file: what
 // kube-apiserver takes to list them is not measured.
 func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	name, events := "verify", b.options.events
@@ -67,18 +74,47 @@ func (b *bencher) verify(ctx context.Context) ([]figure, error) {
 	if err := s.Close(); err != nil { // what it holds is not counted
 		return nil, err
 	}
-	used = cpu()
-	took, resident, err := verifyAll(ctx, archived, &seals.Record{Keys: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}}, begin, accounts)
-	verifying := cpu() - used
+	record := &seals.Record{Keys: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}}
+	var reading, verifying, verifyingCPU []time.Duration
+	var peak float64
+	for range 3 {
+		read, err := readAndHash(logs.URL)
+		if err != nil {
+			return nil, err
+		}
+		costs, err := verifyAll(ctx, archived, record, begin, accounts)
+		if err != nil {
+			return nil, err
+		}
+		reading, verifying, verifyingCPU = append(reading, read), append(verifying, costs.time), append(verifyingCPU, costs.cpu)
+		peak = max(peak, costs.memory)
+	}
 	onCore := func(cpu time.Duration) string {
 		return perSecond(float64(events)/cpu.Seconds()) + " on one core, without VictoriaLogs"
 	}
-	size := fmt.Sprintf("%d events and %d accounts", events, accounts)
+	what := fmt.Sprintf("verify, %d events and %d accounts: ", events, accounts)
+	took, baseline := percentile(verifying, 50), percentile(reading, 50)
 	return []figure{
 		{fmt.Sprintf("archiving %d events: signed, stored and read back", events), perSecond(rate), onCore(archiving), "-", "≥ 10,000/s"},
-		{"verify, " + size + ": time", took.Round(100 * time.Millisecond).String(), onCore(verifying), "-", "≤ " + (2 * time.Minute * time.Duration(events) / 1_000_000).String()},
-		{"verify, " + size + ": peak growth of resident memory", mib(resident), "-", "-", "≤ 128 MiB"},
-	}, err
+		{what + "time, median of 3; baseline: reading and hashing all rows", ms(took), ms(baseline), ratio(took, baseline), "≤ 4"},
+		{what + "CPU time", ms(percentile(verifyingCPU, 50)), "-", "-", "-"},
+		{what + "peak growth of resident memory", mib(peak), "-", "-", "≤ 128 MiB"},
+	}, nil
+}
+
+// readAndHash times the least that any verification must do. It uses the same HTTP client as verify.
+func readAndHash(server string) (time.Duration, error) {
+	began := time.Now()
+	response, err := http.PostForm(server+"/select/logsql/query", url.Values{"query": {"*"}})
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return 0, fmt.Errorf("VictoriaLogs returned %d", response.StatusCode)
+	}
+	_, err = io.Copy(sha256.New(), response.Body)
+	return time.Since(began), err
 }
 
 func publishAccounts(ctx context.Context, s *stream.Stream, begin time.Time, accounts int) error {
@@ -151,34 +187,83 @@ func archiveAll(ctx context.Context, to *archive.Archive, s *stream.Stream, key 
 	return rateOf(ctx, float64(events+1), func() (float64, error) { return counted(registry, "mintlog_archive_acknowledged_total", "") }) // and a seal
 }
 
-func verifyAll(ctx context.Context, archived *archive.Archive, record *seals.Record, begin time.Time, accounts int) (time.Duration, float64, error) {
+// writeSecrets returns a nameless file with the accounts' Secrets, each in protobuf after its length. Generating them is
+// no part of a verification, and holding them would distort its memory.
+func writeSecrets(begin time.Time, accounts int) (*os.File, error) {
+	file, err := os.CreateTemp("", "mintlog-bench-secrets")
+	if err != nil {
+		return nil, err
+	}
+	buffered := bufio.NewWriter(file)
+	err = os.Remove(file.Name())
+	for i := 0; i < accounts && err == nil; i++ {
+		var encoded []byte
+		if encoded, err = secretOf(begin, i).Marshal(); err == nil {
+			_, err = buffered.Write(append(binary.AppendUvarint(nil, uint64(len(encoded))), encoded...))
+		}
+	}
+	if err = errors.Join(err, buffered.Flush()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+func readSecrets(file *os.File, handle func(*corev1.Secret)) error {
+	buffered := bufio.NewReader(io.NewSectionReader(file, 0, math.MaxInt64))
+	for {
+		length, err := binary.ReadUvarint(buffered)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		encoded := make([]byte, length)
+		if _, err := io.ReadFull(buffered, encoded); err != nil {
+			return err
+		}
+		var secret corev1.Secret
+		if err := secret.Unmarshal(encoded); err != nil {
+			return err
+		}
+		handle(&secret)
+	}
+}
+
+// verifyCosts are what one verification took.
+type verifyCosts struct {
+	time, cpu time.Duration
+	memory    float64 // the peak growth of resident memory
+}
+
+func verifyAll(ctx context.Context, archived *archive.Archive, record *seals.Record, begin time.Time, accounts int) (verifyCosts, error) {
+	secrets, err := writeSecrets(begin, accounts)
+	if err != nil {
+		return verifyCosts{}, err
+	}
+	defer secrets.Close()
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the default, whatever GOGC the build used
 	debug.FreeOSMemory()
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the most resident counts from here
-		return 0, 0, err
+		return verifyCosts{}, err
 	}
 	before, err := memory(os.Getpid(), "VmRSS") // of what was done before
 	if err != nil {
-		return 0, 0, err
+		return verifyCosts{}, err
 	}
-	began := time.Now()
+	began, used := time.Now(), cpu()
 	report, err := verify.Cluster(ctx, verify.Options{
 		Archive: archived, Record: record, OwnUsers: []string{auditlog.MintServer}, Now: began,
-		Secrets: func(_ context.Context, handle func(*corev1.Secret)) error {
-			for i := range accounts {
-				handle(secretOf(begin, i))
-			}
-			return nil
-		},
+		Secrets: func(_ context.Context, handle func(*corev1.Secret)) error { return readSecrets(secrets, handle) },
 	})
 	if err != nil {
-		return 0, 0, err
+		return verifyCosts{}, err
 	}
-	took := time.Since(began)
+	took, used := time.Since(began), cpu()-used
 	resident, err := memory(os.Getpid(), "VmHWM")
 	lacksRows := !record.ChangeRows.Until.IsZero() && report.Log.ChangeRows != accounts*mintsEach+deferredRows
 	if report.Result != verify.Intact || report.Accounts != accounts || lacksRows {
 		err = errors.Join(err, fmt.Errorf("an honest archive is %s, with %d of %d accounts: %+v", report.Result, report.Accounts, accounts, report.Log))
 	}
-	return took, resident - before, err
+	return verifyCosts{took, used, resident - before}, err
 }
