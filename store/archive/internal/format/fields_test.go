@@ -9,6 +9,8 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/mintlog/mintlog/store/event"
 )
 
 // generatedText joins up to so many random parts.
@@ -105,4 +107,12 @@ func TestHasOwnStream(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { assert.Equal(t, c.want, HasOwnStream(FieldsOf(c.row))) })
 	}
+}
+
+func TestEventWithoutRequestURI(t *testing.T) {
+	r := ToRow("", &event.Event{})
+	require.NotEmpty(t, r[FieldMessage])
+	e, err := FromRow(r)
+	require.NoError(t, err)
+	assert.Empty(t, e.RequestURI)
 }
