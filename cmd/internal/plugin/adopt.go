@@ -1,10 +1,6 @@
 package plugin
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,11 +9,9 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
-	"github.com/mintlog/mintlog/cmd/printable"
 )
 
 const adoptHelp = `Move the clients of a CloudNativePG Cluster from its owner's login to scheduled
@@ -125,153 +119,6 @@ func (f *adoptFlags) parse(args []string) error {
 	}
 	r.Logins = [2]string(f.logins)
 	return checkTargetNamespace(r.TargetNamespace)
-}
-
-const nothingChanged = "Nothing was changed."
-
-func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
-	say := func(line string) { fmt.Fprintln(t.err, printable.Escape(line)) }
-	f.request.Namespace = c.namespace
-	if f.request.TargetNamespace == c.namespace {
-		f.request.TargetNamespace, f.request.Copy = "", ""
-	}
-	adopter, err := adopt.New(c.config, f.request, say)
-	if err != nil {
-		return other("", "preparing the connection: %w", err)
-	}
-	plan, err := adopter.Plan(ctx)
-	if err != nil {
-		return &failure{err: err, code: c.call("").failed(err).code, hint: nothingChanged}
-	}
-	if len(plan.Obstacles) > 0 {
-		return &failure{err: errors.New(strings.Join(plan.Obstacles, "\n")), code: exitUsage, hint: nothingChanged}
-	}
-	cannotConfirm := !f.yes && !t.interactive && f.dryRun == "none"
-	if cannotConfirm || f.output != "" {
-		plan.OmitOptionalSteps()
-	}
-	for i, step := range plan.Steps {
-		say(fmt.Sprintf("%2d. %s", i+1, step.Summary))
-	}
-	for _, note := range plan.Notes {
-		say("Note: " + note + ".")
-	}
-	closing := plan.SourceEdits()
-	for _, warning := range plan.Warnings {
-		closing = append(closing, "Warning: "+warning+".")
-	}
-	conclude := func(lines ...string) {
-		for _, line := range append(lines, closing...) {
-			say(line)
-		}
-	}
-	if len(plan.Steps) == 0 {
-		conclude("Nothing to do. " + f.outcome(c, plan))
-		return nil
-	}
-	if f.output != "" {
-		return printManifests(t, plan)
-	}
-	if len(plan.Managed) > 0 {
-		conclude()
-		hint := nothingChanged + " Deploy the roles, run with --prepare, deploy the Secret's name, and run this command again. --dry-run -o yaml prints all objects for Kustomize."
-		if plan.DisableOldLogin {
-			hint = nothingChanged + " Deploy the rule, and run this command again."
-		}
-		return &failure{err: errors.New(strings.Join(plan.Managed, "\n")), code: exitUsage, hint: hint}
-	}
-	if err := preflightFailure(c, adopter.Preflight(ctx, plan), say); err != nil {
-		return err
-	}
-	switch {
-	case f.dryRun == "server":
-		conclude("Dry run: nothing was changed.")
-		return nil
-	case f.yes:
-	case cannotConfirm:
-		return usage("cannot confirm without a terminal: pass --yes to apply this plan")
-	default:
-		if err := confirm(ctx, t, fmt.Sprintf("Apply this plan in %s?", printable.Name(c.namespace))); err != nil {
-			return err
-		}
-		if err := checkUnchanged(ctx, adopter, plan); err != nil {
-			return &failure{err: err, code: exitConflict, hint: nothingChanged + " Run the same command again."}
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, f.timeout)
-	defer cancel()
-	if plan, err = adopter.Apply(ctx, plan); err == nil {
-		conclude("Done. " + f.outcome(c, plan))
-		return nil
-	}
-	const resume = "Run the same command again to resume."
-	if unfinished := unfinishedWait(err, f.timeout, resume); unfinished != nil {
-		return unfinished
-	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return &failure{err: err, code: exitTime, hint: resume}
-	}
-	return &failure{err: err, code: c.call("").failed(err).code, hint: resume}
-}
-
-// checkUnchanged plans again, because a client may have appeared while the prompt was open.
-func checkUnchanged(ctx context.Context, adopter *adopt.Adopter, confirmed *adopt.Plan) error {
-	current, err := adopter.Plan(ctx)
-	if err != nil {
-		return err
-	}
-	sameSteps := slices.EqualFunc(current.Steps, confirmed.Steps, func(a, b adopt.Step) bool { return a.Summary == b.Summary })
-	if !sameSteps || len(current.Obstacles)+len(current.Managed) > 0 {
-		return errors.New("the plan has changed since it was printed")
-	}
-	return nil
-}
-
-func printManifests(t terminal, plan *adopt.Plan) error {
-	for _, managed := range plan.Managed {
-		fmt.Fprintf(t.err, "Note: %s.\n", printable.Escape(managed))
-	}
-	manifests, err := plan.Manifests()
-	if err != nil {
-		return other("", "printing the plan: %w", err)
-	}
-	if manifests == "" {
-		return usage("the remaining steps have no manifests: run the command without --dry-run and -o")
-	}
-	note := "The SQL and the Secret are not in the output: --prepare applies them, and must run before a client moves."
-	if plan.DisableOldLogin {
-		note = "The patch needs spec.postgresql in the source, even if it is empty. Apply it, then run the command again without --dry-run and -o."
-	}
-	fmt.Fprintln(t.err, "Dry run: nothing was changed.", note)
-	_, err = io.WriteString(t.out, manifests)
-	return written(err)
-}
-
-func preflightFailure(c *client, refusals []error, say func(string)) error {
-	if len(refusals) == 0 {
-		return nil
-	}
-	code := c.call("").failed(refusals[0]).code
-	for _, err := range refusals {
-		say("Refused: " + strings.ReplaceAll(err.Error(), "\n", "; "))
-		if errors.Is(err, adopt.ErrForbidden) || apierrors.IsForbidden(err) {
-			code = exitRefused
-		}
-	}
-	return &failure{err: errors.New("the server would refuse the steps above"), code: code, hint: nothingChanged}
-}
-
-func (f *adoptFlags) outcome(c *client, plan *adopt.Plan) string {
-	r := f.request
-	switch {
-	case r.DisableOldLogin:
-		return "The old login is disabled."
-	case r.Prepare:
-		return fmt.Sprintf("%s holds a login. Move the clients to it, then run the command without --prepare.", r.Target().Describe())
-	case !plan.OldLoginEnabled():
-		return fmt.Sprintf("The rotation of %s is set to every %s.", r.Target().Describe(), r.Every)
-	}
-	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(c, r, "--disable-old-login"))
 }
 
 // adoptCommand suggests another run for the same Cluster, Secret and logins.
