@@ -49,7 +49,8 @@ type unarchivedLoss struct {
 func (l *unarchivedLoss) record(ctx context.Context, at time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !event.Plausible(at) || !at.Before(l.recorded.From) && !at.After(l.recorded.Until) {
+	isRecorded := !at.Before(l.recorded.From) && !at.After(l.recorded.Until)
+	if isRecorded || !event.Plausible(at) {
 		return nil
 	}
 	g := gap.Gap{Source: coverage.DisabledSource, Reason: "--victorialogs was not set", From: at.Add(-time.Minute), Until: at.Add(time.Minute), FoundAt: time.Now()}
