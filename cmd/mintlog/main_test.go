@@ -65,6 +65,7 @@ func TestWhatIsMissingOrCannotStandTogetherIsNamedWithWhatToDo(t *testing.T) {
 	f("name the namespaces", "unenroll")
 	f("give --kubeconfig or set KUBECONFIG", "enrolled")
 	f("give --kubeconfig or set KUBECONFIG", "gaps")
+	f("give --kubeconfig, or run this command in a pod", "certificates --serving=tls=mint")
 	f(`unknown command "chekc"`, "definitions chekc wiki.yaml")
 	f(`unknown command "tcsh"`, "completion tcsh")
 	f(`no help about "definitions chekc"`, "help definitions chekc")

@@ -64,6 +64,9 @@ func (f *ClusterFlags) Connect(name string) (*Cluster, error) {
 	}
 	rules.ExplicitPath = f.Kubeconfig
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: f.context}).ClientConfig()
+	if clientcmd.IsEmptyConfig(err) && !f.person { // a component ignores KUBECONFIG
+		return nil, errors.New("no cluster is configured: give --kubeconfig, or run this command in a pod")
+	}
 	if clientcmd.IsEmptyConfig(err) {
 		return nil, errors.New("no cluster is configured: give --kubeconfig or set KUBECONFIG")
 	}
