@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/pager"
 
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/enrolment"
@@ -115,7 +116,7 @@ func (d *Doctor) readConfigMap(ctx context.Context, namespace, name string) (map
 }
 
 func (d *Doctor) readPods(ctx context.Context, c *cluster) error {
-	list, err := d.client.CoreV1().Pods(d.Identities.Namespace).List(ctx, chartObjects)
+	list, err := d.client.CoreV1().Pods(d.Identities.Namespace).List(ctx, metav1.ListOptions{LabelSelector: installation.Selector})
 	if err == nil {
 		c.pods = slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return p.Labels[batchv1.JobNameLabel] != "" })
 	}

@@ -10,9 +10,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
-)
 
-var chartObjects = metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=mintlog"}
+	"github.com/mintlog/mintlog/internal/installation"
+)
 
 // A workload is one of the chart's Deployments, StatefulSets or DaemonSets.
 type workload struct {
@@ -22,16 +22,8 @@ type workload struct {
 }
 
 func (d *Doctor) readWorkloads(ctx context.Context, c *cluster) error {
-	apps, namespace := d.client.AppsV1(), d.Identities.Namespace
-	deployments, err := apps.Deployments(namespace).List(ctx, chartObjects)
-	if err != nil {
-		return err
-	}
-	statefulSets, err := apps.StatefulSets(namespace).List(ctx, chartObjects)
-	if err != nil {
-		return err
-	}
-	daemonSets, err := apps.DaemonSets(namespace).List(ctx, chartObjects)
+	namespace := d.Identities.Namespace
+	workloads, err := installation.In(d.client, namespace).Workloads(ctx)
 	if err != nil {
 		return err
 	}
@@ -39,17 +31,8 @@ func (d *Doctor) readWorkloads(ctx context.Context, c *cluster) error {
 	if events, err := d.client.CoreV1().Events(namespace).List(ctx, metav1.ListOptions{FieldSelector: "reason=FailedCreate"}); err == nil {
 		failures = events.Items
 	}
-	add := func(kind, name string, desired, ready int32) {
-		c.workloads = append(c.workloads, workload{kind, name, desired, ready, latestRejection(failures, kind, name)})
-	}
-	for _, w := range deployments.Items {
-		add("Deployment", w.Name, *w.Spec.Replicas, w.Status.ReadyReplicas)
-	}
-	for _, w := range statefulSets.Items {
-		add("StatefulSet", w.Name, *w.Spec.Replicas, w.Status.ReadyReplicas)
-	}
-	for _, w := range daemonSets.Items {
-		add("DaemonSet", w.Name, max(1, w.Status.DesiredNumberScheduled), w.Status.NumberReady) // one that matches no node reads no log
+	for _, w := range workloads {
+		c.workloads = append(c.workloads, workload{w.Kind, w.Name, w.Desired, w.Ready, latestRejection(failures, w.Kind, w.Name)})
 	}
 	return nil
 }

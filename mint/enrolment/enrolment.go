@@ -4,7 +4,6 @@ package enrolment
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/mintlog/mintlog/internal/cozystack/detect"
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 )
@@ -70,25 +70,8 @@ type Change struct {
 
 // Find reads who mintlog is in the bindings that every installation has.
 func Find(ctx context.Context, client kubernetes.Interface) (Identities, error) {
-	both, err := client.RbacV1().ClusterRoleBindings().Get(ctx, "mintlog-applications", metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || err == nil && len(both.Subjects) == 0 {
-		return Identities{}, errors.New("there is no ClusterRoleBinding mintlog-applications: install mintlog first")
-	}
-	if err != nil {
-		return Identities{}, fmt.Errorf("find mintlog's ServiceAccounts: %w", err)
-	}
-	mint, accounts := both.Subjects[0], both.Subjects[len(both.Subjects)-1] // one subject where one process runs everything
-	i := Identities{Namespace: mint.Namespace, Mint: mint.Name, Accounts: accounts.Name, Projector: Usual.Projector}
-	all, err := client.RbacV1().RoleBindings(i.Namespace).Get(ctx, "mintlog-policy-probe", metav1.GetOptions{})
-	switch {
-	case err == nil && len(all.Subjects) > 0:
-		i.Projector = all.Subjects[len(all.Subjects)-1].Name
-	case err != nil && !apierrors.IsNotFound(err):
-		return Identities{}, fmt.Errorf("find the projector's ServiceAccount: %w", err)
-	case mint == accounts: // and the admission policies are off
-		i.Projector = mint.Name
-	}
-	return i, nil
+	found, err := installation.FindIdentities(ctx, client)
+	return Identities(found), err
 }
 
 // Enroll binds both roles in a namespace. What is there already and right is left as it is.

@@ -9,13 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
+
+	"github.com/mintlog/mintlog/internal/accountset"
 )
 
 // AccountSetResource declares accounts without Flux or Cozystack.
-var AccountSetResource = schema.GroupVersionResource{Group: "mintlog.github.io", Version: "v1alpha1", Resource: "accountsets"}
+var AccountSetResource = accountset.Resource
 
 // An AccountSet holds what only an application declared by an AccountSet has.
 type AccountSet struct {
@@ -33,14 +33,11 @@ type AccountSetStatus struct {
 
 // ReadAccountSet reads an AccountSet as an application whose values are {users: spec.users}.
 func ReadAccountSet(u *unstructured.Unstructured) *Release {
-	r := readMetadata(u)
-	r.Application, r.AccountSet = r.Name, &AccountSet{Generation: u.GetGeneration()}
-	r.Kind, _, _ = unstructured.NestedString(u.Object, "spec", "kind")
-	if users, found, _ := unstructured.NestedMap(u.Object, "spec", "users"); found {
-		r.AccountSet.Users, r.Values = users, map[string]any{"users": users}
-	}
-	if status, ok := u.Object["status"].(map[string]any); ok {
-		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(status, &r.AccountSet.Status) // the controller rewrites an invalid one
+	r, set := readMetadata(u), accountset.FromUnstructured(u)
+	r.Application, r.Kind = set.Name, set.Spec.Kind
+	r.AccountSet = &AccountSet{Generation: set.Generation, Users: set.Spec.Users, Status: AccountSetStatus(set.Status)}
+	if set.Spec.Users != nil {
+		r.Values = map[string]any{"users": set.Spec.Users}
 	}
 	return r
 }

@@ -140,12 +140,10 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session, notes io.W
 	if found, err := f.kubernetes.FindIdentities(ctx, c); err == nil {
 		o.Identities = found
 	}
-	installedRetention, _ := time.ParseDuration(mintlog.Told["--retention"]) // 0 if it is not set
-	o.Retention = cmp.Or(f.retention, installedRetention, connect.DefaultRetention)
+	o.Retention = cmp.Or(f.retention, mintlog.Retention, connect.DefaultRetention)
 	o.MintAddress, o.ServingSecret, o.Metrics, o.Version = f.mintAddress, f.servingSecret, f.metrics, version.Number()
-	o.Strict = cmp.Or(mintlog.Told["--attribution"], connect.Eventual) != connect.Eventual
-	o.AttributionDeadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
-	o.FrontProxyNames = strings.FieldsFunc(mintlog.Told["--front-proxy-names"], func(r rune) bool { return r == ',' })
+	o.Strict = cmp.Or(mintlog.Attribution, connect.Eventual) != connect.Eventual
+	o.AttributionDeadline, o.FrontProxyNames = mintlog.AttributionDeadline, mintlog.FrontProxyNames
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
 	if err := f.stream.Discover(ctx, mintlog); err != nil && !errors.Is(err, connect.ErrNoReadyPod) { // the checks report an outage
 		return o, err

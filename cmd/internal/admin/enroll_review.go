@@ -8,14 +8,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
+	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/enrolment"
-	"github.com/mintlog/mintlog/mint/informers"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -71,23 +70,13 @@ func endsWholeEnrollment(c enrolment.Change) bool {
 
 // declaredAccounts returns the accounts of a namespace's AccountSets.
 func declaredAccounts(ctx context.Context, client kubernetes.Interface, namespace string) ([]string, error) {
-	resource := informers.AccountSetResource
-	body, err := client.Discovery().RESTClient().Get().AbsPath("/apis", resource.Group, resource.Version).
-		Namespace(namespace).Resource(resource.Resource).SetHeader("Accept", "application/json").DoRaw(ctx)
-	if apierrors.IsNotFound(err) { // the CRD is not installed
-		return nil, nil
-	}
+	sets, err := accountset.List(ctx, client.Discovery().RESTClient().Get(), namespace)
 	if err != nil {
 		return nil, err
 	}
-	var list unstructured.UnstructuredList
-	if err := list.UnmarshalJSON(body); err != nil {
-		return nil, err
-	}
 	var accounts []string
-	for i := range list.Items {
-		set := informers.ReadAccountSet(&list.Items[i])
-		for user := range set.AccountSet.Users {
+	for _, set := range sets {
+		for user := range set.Spec.Users {
 			if segment, err := accountsecret.Segment(user); err == nil {
 				accounts = append(accounts, set.Name+"."+segment)
 			}

@@ -28,11 +28,11 @@ func (f *ArchiveFlags) Discover(ctx context.Context, i *Installation) error {
 		return nil
 	}
 	found := *f
-	found.URL = withoutCredentials(i.Told["--victorialogs"])
+	found.URL = withoutCredentials(i.ArchiveURL)
 	if found.URL == "" {
 		return errors.New("no mintlog workload that you can read names a VictoriaLogs")
 	}
-	found.Access.InsertURL = withoutCredentials(i.Told["--victorialogs-insert-url"])
+	found.Access.InsertURL = withoutCredentials(i.ArchiveInsertURL)
 	found.client = &http.Client{Transport: &http.Transport{DialContext: i.dialService}}
 	archived, err := found.OpenOf(i)
 	if err != nil {
@@ -84,7 +84,7 @@ func (f *NATSFlags) Discover(ctx context.Context, i *Installation) error {
 		return errors.New("--nats auto cannot be combined with --nats-credentials, --nats-nkey-file, --nats-ca-file or --nats-domain")
 	}
 	address := "mintlog-stream." + i.Namespace + ".svc:4222"
-	if i.Told["--nats"] != "tls://"+address {
+	if i.StreamURL != "tls://"+address {
 		return errors.New("--nats auto requires the built-in stream of mode parts, and no mintlog workload that you can read uses it")
 	}
 	secret, err := i.Client.CoreV1().Secrets(i.Namespace).Get(ctx, f.autoSecret, metav1.GetOptions{})

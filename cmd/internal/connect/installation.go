@@ -6,18 +6,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
 	conversion "k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -25,50 +22,35 @@ import (
 // kubernetesTimeout is how long kube-apiserver may take for an answer that who can do without.
 const kubernetesTimeout = 5 * time.Second
 
-// An Installation is mintlog as its own objects in Kubernetes show it.
+// An Installation is what a command knows about mintlog, with the connection to its cluster.
 type Installation struct {
-	*Cluster                    // nil: it cannot be asked
-	Namespace string            // mintlog's own
-	Told      map[string]string // what the chart's parts are told, by flag
+	*Cluster // nil if it cannot be asked
+	installation.Settings
+	Namespace string
 }
 
-// Installation asks the APIService, which every installation has, and then the parts. Where that fails it is the usual one.
+// Installation finds mintlog and reads its settings. With an error, it returns the defaults.
 func (c *Cluster) Installation(ctx context.Context) (*Installation, error) {
-	i := &Installation{Namespace: "mintlog", Told: map[string]string{}}
 	if err := c.logIn(ctx); err != nil {
-		return i, err
+		return unknownInstallation(), err
 	}
 	ctx, cancel := context.WithTimeout(ctx, kubernetesTimeout)
 	defer cancel()
-	services := c.Objects.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"})
-	service, err := services.Get(ctx, v1alpha1.SchemeGroupVersion.Version+"."+v1alpha1.GroupName, metav1.GetOptions{})
+	found, err := installation.Find(ctx, c.Client)
 	if err != nil {
-		return i, fmt.Errorf("find the mintlog installation: %w", err)
+		return unknownInstallation(), err
 	}
-	i.Cluster = c
-	i.Namespace, _, _ = unstructured.NestedString(service.Object, "spec", "service", "namespace")
-	var pods []corev1.PodSpec // of those that are there: it has others, or runs outside of the cluster
-	for _, name := range []string{"mintlog-mint", "mintlog-archiver", "mintlog-projector"} {
-		if d, err := c.Client.AppsV1().Deployments(i.Namespace).Get(ctx, name, metav1.GetOptions{}); err == nil {
-			pods = append(pods, d.Spec.Template.Spec)
-		}
-	}
-	if s, err := c.Client.AppsV1().StatefulSets(i.Namespace).Get(ctx, "mintlog", metav1.GetOptions{}); err == nil {
-		pods = append(pods, s.Spec.Template.Spec)
-	}
-	for _, pod := range pods {
-		for _, argument := range pod.Containers[0].Args {
-			flag, value, _ := strings.Cut(argument, "=")
-			i.Told[flag] = value
-		}
-	}
-	return i, nil
+	return &Installation{Cluster: c, Namespace: found.Namespace, Settings: found.ReadSettings(ctx)}, nil
+}
+
+func unknownInstallation() *Installation {
+	return &Installation{Namespace: installation.DefaultNamespace}
 }
 
 // Forward is how to reach VictoriaLogs from here.
 func (i *Installation) Forward() string {
 	namespace, service, port := "NAMESPACE", "SERVICE", "9428"
-	if u, err := url.Parse(i.Told["--victorialogs"]); err == nil && u.Host != "" {
+	if u, err := url.Parse(i.ArchiveURL); err == nil && u.Host != "" {
 		if name, ok := parseServiceName(u.Hostname(), i.Namespace); ok {
 			service, namespace, port = name.service, name.namespace, cmp.Or(u.Port(), port)
 		}
@@ -80,7 +62,7 @@ func (i *Installation) Forward() string {
 func (f *ClusterFlags) FindInstallation(ctx context.Context, name string) (*Installation, error) {
 	c, err := f.Connect(name)
 	if err != nil {
-		return &Installation{Namespace: "mintlog"}, err
+		return unknownInstallation(), err
 	}
 	return c.Installation(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -20,7 +21,7 @@ func (i *Installation) MissingPermissions(ctx context.Context) (missing []string
 	ctx, cancel := context.WithTimeout(ctx, kubernetesTimeout)
 	defer cancel()
 	needed := []permission{
-		{Verb: "get", Group: "apiregistration.k8s.io", Resource: "apiservices", Name: v1alpha1.SchemeGroupVersion.Version + "." + v1alpha1.GroupName},
+		{Verb: "get", Group: "apiregistration.k8s.io", Resource: "apiservices", Name: installation.APIService},
 		{Verb: "get", Group: "apps", Resource: "deployments", Name: "mintlog-archiver", Namespace: i.Namespace},
 		{Verb: "get", Group: "apps", Resource: "statefulsets", Name: "mintlog", Namespace: i.Namespace},
 		{Verb: "get", Resource: "configmaps", Name: "mintlog-seals", Namespace: i.Namespace},
@@ -47,7 +48,7 @@ func (i *Installation) MissingPermissions(ctx context.Context) (missing []string
 
 // archiveNamespace returns "" unless the installation is known to use a Service.
 func (i *Installation) archiveNamespace() string {
-	address, err := url.Parse(i.Told["--victorialogs"])
+	address, err := url.Parse(i.ArchiveURL)
 	if err != nil || address.Host == "" {
 		return ""
 	}

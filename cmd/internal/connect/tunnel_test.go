@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/mintlog/mintlog/internal/installation"
 )
 
 // test/suites/cluster connects through a real kubelet.
@@ -57,7 +59,7 @@ func TestArchiveDiscovery(t *testing.T) {
 			var f ArchiveFlags
 			f.Bind(pflag.NewFlagSet("", pflag.ContinueOnError))
 			f.URL = c.flag
-			err := f.Discover(t.Context(), &Installation{Told: map[string]string{"--victorialogs": c.installed}})
+			err := f.Discover(t.Context(), &Installation{Settings: installation.Settings{ArchiveURL: c.installed}})
 			assert.Equal(t, c.flag, f.URL)
 			if c.reason == "" {
 				assert.NoError(t, err)
@@ -70,7 +72,7 @@ func TestArchiveDiscovery(t *testing.T) {
 }
 
 func TestStreamDiscovery(t *testing.T) {
-	external := &Installation{Namespace: "mintlog", Told: map[string]string{"--nats": "nats://nats:4222"}}
+	external := &Installation{Namespace: "mintlog", Settings: installation.Settings{StreamURL: "nats://nats:4222"}}
 	t.Run("a component refuses auto", func(t *testing.T) {
 		assert.ErrorContains(t, (&NATSFlags{URL: "auto"}).Validate(), "must be a URL")
 	})

@@ -75,9 +75,9 @@ func (f *ArchiveFlags) Open() (*archive.Archive, error) {
 
 // OpenOf is the archive of an installation, whose chart sets the cluster name and the tenant.
 func (f *ArchiveFlags) OpenOf(i *Installation) (*archive.Archive, error) {
-	if name := i.Told["--cluster"]; name != "" && !f.Flags.Changed("cluster") {
+	if name := i.ClusterName; name != "" && !f.Flags.Changed("cluster") {
 		f.Cluster = name
 	}
-	f.tenant = cmp.Or(f.tenant, i.Told["--victorialogs-tenant"])
+	f.tenant = cmp.Or(f.tenant, i.ArchiveTenant)
 	return f.Open()
 }

@@ -63,12 +63,7 @@ func (c *Cluster) Find(ctx context.Context) (_ audit.Settings, err error) {
 
 // SettingsOf returns what the arguments of an installation's components set.
 func SettingsOf(mintlog *connect.Installation) audit.Settings {
-	settings := audit.Settings{Namespace: mintlog.Namespace}
-	if users := mintlog.Told["--own-user"]; users != "" {
-		settings.OwnUsers = strings.Split(users, ",")
-	}
-	settings.Deadline, _ = time.ParseDuration(mintlog.Told["--attribution-deadline"]) // 0 if it is not set
-	return settings
+	return audit.Settings{Namespace: mintlog.Namespace, OwnUsers: mintlog.OwnUsers, Deadline: mintlog.AttributionDeadline}
 }
 
 func (c *Cluster) Archive(ctx context.Context) (audit.Source, error) {
@@ -84,7 +79,7 @@ func (c *Cluster) explainDiscovery(ctx context.Context, err error) error {
 	if c.isRefused {
 		_, _ = c.View()
 	}
-	mayBeRefused := c.mintlog.Told["--victorialogs"] == "" || apierrors.IsForbidden(err)
+	mayBeRefused := c.mintlog.ArchiveURL == "" || apierrors.IsForbidden(err)
 	if c.mintlog.Cluster == nil || !mayBeRefused {
 		return err
 	}

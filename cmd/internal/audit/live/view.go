@@ -3,19 +3,16 @@ package live
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/format"
@@ -44,21 +41,14 @@ func (v view) List(ctx context.Context, namespace, name string) (accounts []*aud
 
 // CheckServed goes by the AccountSets: a login without an account Secret or a grant is not a Credential, but may still work.
 func (v view) CheckServed(ctx context.Context, namespace string) error {
-	body, err := v.mintlog.Client.Discovery().RESTClient().Get().AbsPath("/apis/mintlog.github.io/v1alpha1").
-		NamespaceIfScoped(namespace, namespace != "").Resource("accountsets").SetHeader("Accept", "application/json").DoRaw(ctx)
-	var sets struct {
-		Items []struct {
-			Metadata metav1.ObjectMeta
-			Status   struct{ Conditions []metav1.Condition }
-		}
-	}
-	if err = cmp.Or(err, json.Unmarshal(body, &sets)); err != nil && !apierrors.IsNotFound(err) { // the CRD is optional
+	sets, err := accountset.List(ctx, v.mintlog.Client.Discovery().RESTClient().Get(), namespace)
+	if err != nil {
 		return fmt.Errorf("cannot list AccountSets: %w", err)
 	}
 	var unready []string
-	for _, set := range sets.Items {
-		if !meta.IsStatusConditionTrue(set.Status.Conditions, "Ready") {
-			unready = append(unready, set.Metadata.Namespace+"/"+set.Metadata.Name)
+	for _, set := range sets {
+		if _, notReady := set.NotReady(); notReady {
+			unready = append(unready, set.Namespace+"/"+set.Name)
 		}
 	}
 	return cli.Unless(unready == nil, "these AccountSets are not ready: "+strings.Join(unready, ", "))

@@ -170,7 +170,7 @@ func (a *Adopter) grant(ctx context.Context, p *Plan, dryRun bool) error {
 	if accounts == nil {
 		return err
 	}
-	enroller := enrolment.Enroller{Client: a.typed, Identities: p.state.installation.identities, DryRun: dryRun}
+	enroller := enrolment.Enroller{Client: a.typed, Identities: p.state.identities, DryRun: dryRun}
 	logins := a.credentials()
 	_, err = enroller.AddAccounts(ctx, a.Namespace, logins[:])
 	return err

@@ -19,6 +19,9 @@ type databaseRole struct {
 // A setting was made with ALTER ROLE SET. Database is empty if it applies to all.
 type setting struct{ Database, Name, Value string }
 
+// psqlCommand reads its statements from standard input, because the audit log records the command. They may contain the owner's settings.
+var psqlCommand = []string{"psql", "-XAtq1", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse", "-d", "dbname=postgres options=-csearch_path=pg_catalog", "-f", "-"}
+
 const rolesQuery = `SELECT json_object_agg(rolname, json_build_object(
   'login', rolcanlogin, 'replication', rolreplication, 'connectionLimit', rolconnlimit,
   'memberOf', (SELECT json_agg(pg_get_userbyid(roleid)) FROM pg_auth_members WHERE member = r.oid),

@@ -90,8 +90,8 @@ func (p *Plan) planKeys() {
 		rotates = true // the owner's Secret may have keys that the copy never had
 	}
 	if len(missing) > 0 && (needed || !rotates) {
-		if installed := p.state.installation; installed.isBefore(rewritesKeysSince) {
-			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", installed.image())
+		if installed := p.state.mintServer; installed.IsBefore(rewritesKeysSince) {
+			p.obstacle("the CronJob would run %s, which cannot rotate the copied keys: upgrade mintlog first, or use the plugin of that version", installed.Image())
 		}
 		p.add(Step{action: copyKeys}, "Copy the other keys of secret/%s, with the new login: %s", old, strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}

@@ -50,7 +50,7 @@ func TestCopiedKeys(t *testing.T) {
 			assert.Empty(t, w.actions())
 			w.addClient("CronJob", "java", onlyKey(secret, "jdbc-uri"))
 			assert.Contains(t, w.actions(), copyKeys)
-			w.installation.pod.Containers[0].Image = "ghcr.io/mintlog/mintlog:0.5.0"
+			w.mintServer.Pod.Containers[0].Image = "ghcr.io/mintlog/mintlog:0.5.0"
 			assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "upgrade mintlog first")
 		})
 	}

@@ -71,7 +71,7 @@ func (p *Plan) grantObjects() (objects []any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	ids := p.state.installation.identities
+	ids := p.state.identities
 	subject := func(name string) rbacv1.Subject {
 		return rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: ids.Namespace, Name: name}
 	}

@@ -22,6 +22,8 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/streaming/pkg/httpstream"
 
+	"github.com/mintlog/mintlog/internal/accountset"
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
@@ -40,7 +42,7 @@ var resources = map[string]schema.GroupVersionResource{
 	"RoleBinding":           {Group: rbacv1.GroupName, Version: "v1", Resource: "rolebindings"},
 	"Cluster":               {Group: "postgresql.cnpg.io", Version: "v1", Resource: "clusters"},
 	"Pooler":                {Group: "postgresql.cnpg.io", Version: "v1", Resource: "poolers"},
-	"AccountSet":            {Group: "mintlog.github.io", Version: "v1alpha1", Resource: "accountsets"},
+	"AccountSet":            accountset.Resource,
 	"ApplicationDefinition": {Group: "cozystack.io", Version: "v1alpha1", Resource: "applicationdefinitions"},
 }
 
@@ -112,7 +114,7 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if err := a.observeTargetNamespace(ctx, s, c); err != nil {
 		return nil, err
 	}
-	if s.installation, err = a.readInstallation(ctx); err != nil {
+	if err := a.observeInstallation(ctx, s); err != nil {
 		return nil, err
 	}
 	kinds := slices.Concat(clientKinds, []string{"AccountSet", "ServiceAccount", "Role", "RoleBinding"})
@@ -127,32 +129,19 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	return s, err
 }
 
-func (a *Adopter) readInstallation(ctx context.Context) (i installation, err error) {
-	if i.identities, err = enrolment.Find(ctx, a.typed); err != nil {
-		return i, err
+func (a *Adopter) observeInstallation(ctx context.Context, s *State) (err error) {
+	if s.identities, err = enrolment.Find(ctx, a.typed); err != nil {
+		return err
 	}
 	definitions, err := a.list(ctx, metav1.NamespaceNone, "ApplicationDefinition")
 	if err != nil && !apierrors.IsNotFound(err) {
-		return i, err
+		return err
 	}
-	i.servesPostgres = slices.ContainsFunc(definitions, func(d *object) bool { return text(d, "spec", "application", "kind") == "Postgres" })
-	components, err := a.list(ctx, i.identities.Namespace, "StatefulSet", "Deployment")
-	if err != nil {
-		return i, err
+	s.servesPostgres = slices.ContainsFunc(definitions, func(d *object) bool { return text(d, "spec", "application", "kind") == "Postgres" })
+	if s.mintServer, err = installation.In(a.typed, s.identities.Namespace).RunningAs(ctx, s.identities.Mint); err != nil {
+		return fmt.Errorf("cannot find mintlog's image: %w", err)
 	}
-	for _, o := range components {
-		var workload struct {
-			Spec struct{ Template corev1.PodTemplateSpec }
-		}
-		if err := convert(o.Object, &workload); err != nil {
-			return i, err
-		}
-		if i.pod = workload.Spec.Template.Spec; i.pod.ServiceAccountName == i.identities.Mint {
-			i.chartVersion = o.GetLabels()[versionLabel]
-			return i, nil
-		}
-	}
-	return i, fmt.Errorf("cannot find mintlog's image: no workload in %s runs as %s", i.identities.Namespace, i.identities.Mint)
+	return nil
 }
 
 func (a *Adopter) readRoles(ctx context.Context) (roles map[string]databaseRole, err error) {
@@ -173,10 +162,8 @@ func (a *Adopter) psql(ctx context.Context, sql string) ([]byte, error) {
 	if primary == "" {
 		return nil, errors.New("the Cluster has no primary")
 	}
-	// The statements go through standard input, because the audit log records the command. They may contain the owner's settings.
-	command := []string{"psql", "-XAtq1", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse", "-d", "dbname=postgres options=-csearch_path=pg_catalog", "-f", "-"}
 	address := a.typed.CoreV1().RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(primary).SubResource("exec").
-		VersionedParams(&corev1.PodExecOptions{Container: "postgres", Command: command, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
+		VersionedParams(&corev1.PodExecOptions{Container: "postgres", Command: psqlCommand, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
 	websocket, err := remotecommand.NewWebSocketExecutor(a.config, http.MethodGet, address.String())
 	if err != nil {
 		return nil, err

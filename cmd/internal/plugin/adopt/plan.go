@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
+	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/namedaccess"
@@ -195,7 +194,7 @@ func (p *Plan) patch(o *object, operations []operation, format string, args ...a
 }
 
 func (p *Plan) planGrant() (err error) {
-	if !p.state.installation.servesPostgres {
+	if !p.state.servesPostgres {
 		p.obstacle("the kind Postgres is not installed: set the chart value definitions.postgres=true")
 	}
 	if p.accounts, err = p.accountsToGrant(p.state.objects); p.accounts == nil {
@@ -208,36 +207,31 @@ func (p *Plan) planGrant() (err error) {
 	return nil
 }
 
-func (p *Plan) newAccountSet(users map[string]any) *object {
-	return &object{Object: map[string]any{
-		"apiVersion": "mintlog.github.io/v1alpha1", "kind": "AccountSet", "metadata": map[string]any{"namespace": p.Namespace, "name": p.Cluster},
-		"spec": map[string]any{"kind": "Postgres", "users": users},
-	}}
+func (p *Plan) newAccountSet() *accountset.AccountSet {
+	return accountset.New(p.Namespace, p.Cluster, "Postgres", p.Logins[:]...)
 }
 
 func (p *Plan) planAccountSet() {
-	users := map[string]any{p.Logins[0]: map[string]any{}, p.Logins[1]: map[string]any{}}
-	set := p.state.find("AccountSet", p.Cluster)
-	if set == nil {
-		set = p.newAccountSet(users)
-		p.add(Step{action: create, object: set}, "Create %s", describe(set))
+	want, existing := p.newAccountSet(), p.state.find("AccountSet", p.Cluster)
+	if existing == nil {
+		p.add(Step{action: create, object: want.Unstructured()}, "Create accountset/%s", want.Name)
 		return
 	}
-	if kind := text(set, "spec", "kind"); kind != "Postgres" {
-		p.obstacle("%s must be of kind Postgres, not %s", describe(set), kind)
+	have := accountset.FromUnstructured(existing).Spec
+	if have.Kind != want.Spec.Kind {
+		p.obstacle("%s must be of kind Postgres, not %s", describe(existing), have.Kind)
 	}
-	declared, hasUsers, _ := unstructured.NestedMap(set.Object, "spec", "users")
 	var operations []operation
 	for _, login := range p.Logins {
-		if _, found := declared[login]; !found {
-			operations = append(operations, operation{"add", "/spec/users/" + login, users[login]})
+		if _, found := have.Users[login]; !found {
+			operations = append(operations, operation{"add", "/spec/users/" + login, want.Spec.Users[login]})
 		}
 	}
-	if !hasUsers {
-		operations = []operation{{"add", "/spec/users", users}}
+	if have.Users == nil {
+		operations = []operation{{"add", "/spec/users", want.Spec.Users}}
 	}
 	if len(operations) > 0 {
-		p.patch(set, operations, "Add the logins to %s", describe(set))
+		p.patch(existing, operations, "Add the logins to %s", describe(existing))
 	}
 }
 
@@ -345,7 +339,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 		}
 		if want.GetKind() == "CronJob" {
 			schedule, timeZone := p.timing()
-			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.installation.image())
+			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.mintServer.Image())
 		}
 		switch have := findIn(existing, want.GetKind(), want.GetName()); {
 		case have == nil:
@@ -357,7 +351,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 			p.add(Step{action: merge, object: want}, "Update %s%s", describe(want), purpose)
 		}
 	}
-	for _, secret := range p.state.installation.pod.ImagePullSecrets {
+	for _, secret := range p.state.mintServer.Pod.ImagePullSecrets {
 		p.Notes = append(p.Notes, fmt.Sprintf("the CronJob needs the image pull Secret %s in %s", secret.Name, p.Namespace))
 	}
 	p.noteUnseenSessions()

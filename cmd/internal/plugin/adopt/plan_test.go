@@ -233,7 +233,7 @@ func TestObstacles(t *testing.T) {
 		"pg_hba for members":     {inCluster(`{postgresql: {pg_hba: ["hostssl app +app all md5"]}}`), ""},
 		"replication":            {func(w *world) { w.roles["app"] = databaseRole{Replication: true} }, "REPLICATION"},
 		"no owner":               {func(w *world) { delete(w.roles, "app") }, "is not a role"},
-		"no kind":                {func(w *world) { w.installation.servesPostgres = false }, "definitions.postgres=true"},
+		"no kind":                {func(w *world) { w.servesPostgres = false }, "definitions.postgres=true"},
 		"another kind":           {func(w *world) { w.add("{kind: AccountSet, metadata: {name: orders}, spec: {kind: MariaDB}}") }, "must be of kind Postgres"},
 		"another CronJob":        {func(w *world) { w.addClient("CronJob", "orders-rotation", "{}") }, "was not created by this command"},
 		"another Secret":         {func(w *world) { w.target = &corev1.Secret{Data: map[string][]byte{"password": {1}}} }, "holds other data"},
@@ -442,7 +442,7 @@ func TestScheduleMatchesExample(t *testing.T) {
 	example, err := os.ReadFile("../../../../deploy/examples/rotation/cronjob.yaml")
 	require.NoError(t, err)
 	w := newWorld(t)
-	w.installation.pod.Containers[0].Image = regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(string(example))[1]
+	w.mintServer.Pod.Containers[0].Image = regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(string(example))[1]
 	delete(w.source.Data, "uri")
 	w.addClient("Deployment", "orders", loginSpec)
 	w.adopt()

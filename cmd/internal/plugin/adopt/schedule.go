@@ -94,7 +94,7 @@ func (p *Plan) planDeclaration(keepsPrevious bool) error {
 		rotations[i] = want
 	}
 	value, err := json.Marshal(rotations)
-	step := annotate(p.newAccountSet(nil), annotation.Rotations, string(value))
+	step := annotate(p.newAccountSet().Unstructured(), annotation.Rotations, string(value))
 	step.ifOmitted = "a late rotation may raise no alert, because this period is not declared on accountset/" + p.Cluster
 	p.addOptional(step, p.state.denied.declaration, "Declare the period on accountset/%s, so that a late rotation is reported", p.Cluster)
 	return err
@@ -106,11 +106,11 @@ func (p *Plan) checksLogins() bool { return p.cluster.Spec.Certificates.ServerTL
 // noteUnseenSessions says why the CronJob does not wait for the connections of the old login, if it does not.
 func (p *Plan) noteUnseenSessions() {
 	const consequence = "the CronJob does not wait for connections, and protects only the pods that reference the Secret, because "
-	switch installed := p.state.installation; {
+	switch installed := p.state.mintServer; {
 	case !p.checksLogins():
 		p.note(consequence + "the Cluster has a custom certificate")
-	case !installed.isAtLeast(waitsForSessionsSince):
-		p.note(consequence+"%s is not known to have --wait-for-sessions: upgrade mintlog, and run this command again", installed.image())
+	case !installed.IsAtLeast(waitsForSessionsSince):
+		p.note(consequence+"%s is not known to have --wait-for-sessions: upgrade mintlog, and run this command again", installed.Image())
 	}
 }
 
@@ -135,7 +135,7 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	if p.checksLogins() {
 		caSecret = p.cluster.Status.Certificates.ServerCASecret
 		arguments = append(arguments, "--address="+p.cluster.Status.WriteService, "--database="+p.cluster.database, "--tls-ca=/ca/ca.crt")
-		if p.state.installation.isAtLeast(waitsForSessionsSince) {
+		if p.state.mintServer.IsAtLeast(waitsForSessionsSince) {
 			arguments = append(arguments, "--wait-for-sessions")
 		}
 	}
@@ -148,7 +148,7 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 		return nil, err
 	}
 	var rendered strings.Builder
-	pod := p.state.installation.pod
+	pod := p.state.mintServer.Pod
 	err = parsed.Execute(&rendered, map[string]any{
 		"Name": p.scheduleName(), "Namespace": p.Namespace, "Cluster": p.Cluster, "TargetNamespace": p.TargetNamespace,
 		"Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,

@@ -43,7 +43,7 @@ func TestCronJobWaitsForSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.installation.pod.Containers[0].Image, w.installation.chartVersion = c.image, c.chartVersion
+			w.mintServer.Pod.Containers[0].Image, w.mintServer.ChartVersion = c.image, c.chartVersion
 			w.addClient("Deployment", "web", loginSpec)
 			w.adopt()
 			assert.Equal(t, c.waits, strings.Contains(string(w.json(w.plan().cronJob())), "--wait-for-sessions"))

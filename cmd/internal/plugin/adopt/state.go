@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -47,21 +48,17 @@ type State struct {
 	source        *corev1.Secret // what the clients read: the owner's Secret, or its copy
 	target        *corev1.Secret // nil if it does not exist
 	roles         map[string]databaseRole
-	installation  installation
 	poolers       []*object
 	poolersError  error
 	denied        denials
+
+	identities     enrolment.Identities
+	mintServer     installation.Workload
+	servesPostgres bool
 }
 
 // denials has the permission that the caller lacks for each of these steps, or nil.
 type denials struct{ trial, declaration, rejectRule error }
-
-type installation struct {
-	identities     enrolment.Identities
-	pod            corev1.PodSpec // of the mint server
-	chartVersion   string
-	servesPostgres bool
-}
 
 func (s *State) find(kind, name string) *object { return findIn(s.objects, kind, name) }
 

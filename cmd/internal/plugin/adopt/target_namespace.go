@@ -90,8 +90,8 @@ func (p *Plan) checkTargetNamespace() {
 	case !copyExists && !holdsLogin(p.state.target) && !p.Prepare:
 		p.obstacle("secret/%s does not exist%s: name the copy of the owner's Secret with --from-secret, or run with --prepare first", p.oldSecret(), p.inTargetNamespace())
 	}
-	if installed := p.state.installation; installed.isBefore(crossesNamespacesSince) {
-		p.obstacle("the CronJob would run %s, which has no --target-namespace: upgrade mintlog first", installed.image())
+	if installed := p.state.mintServer; installed.IsBefore(crossesNamespacesSince) {
+		p.obstacle("the CronJob would run %s, which has no --target-namespace: upgrade mintlog first", installed.Image())
 	}
 	for _, c := range p.neighbors {
 		switch {

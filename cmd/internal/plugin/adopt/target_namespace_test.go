@@ -47,7 +47,7 @@ func TestTargetNamespace(t *testing.T) {
 	for obstacle, change := range map[string]func(*world){
 		"does not hold the password of app": func(w *world) { w.source.Data["URL"] = []byte("postgresql://app:other@billing/app") },
 		"secret/copy does not exist":        func(w *world) { w.source = w.owner },
-		"which has no --target-namespace":   func(w *world) { w.installation.pod.Containers[0].Image = "mintlog:0.6.0" },
+		"which has no --target-namespace":   func(w *world) { w.mintServer.Pod.Containers[0].Image = "mintlog:0.6.0" },
 		"run again with --to-secret=orders-db --target-namespace=apps": func(w *world) {
 			w.adopt()
 			w.request.TargetNamespace, w.request.Copy, w.target = "", "", nil

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
+	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
 
@@ -37,10 +38,9 @@ func newWorld(t *testing.T) *world {
 	w.State = &State{
 		source: &corev1.Secret{Data: map[string][]byte{}},
 		roles:  map[string]databaseRole{"app": {Login: true, ConnectionLimit: -1}},
-		installation: installation{
-			identities: enrolment.Usual, servesPostgres: true,
-			pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.7.0"}}},
-		},
+
+		identities: enrolment.Usual, servesPostgres: true,
+		mintServer: installation.Workload{Pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.7.0"}}}},
 	}
 	for key, value := range map[string]string{
 		"username": "app", "user": "app", "password": ownerPassword, "host": "orders-rw", "port": "5432", "dbname": "app",
