@@ -18,6 +18,7 @@ func TestOfflineRendersAreIdenticalAndHaveNoForeignCRD(t *testing.T) {
 	}
 	stubs := []string{"--show-only", "templates/crds.yaml", "--set", "crds.helmReleases=true,crds.applicationDefinitions=true"}
 	require.Equal(t, 3, strings.Count(string(render(t, stubs...)), "Prune=false,Delete=false"))
+	require.Equal(t, 3, strings.Count(string(render(t, stubs...)), "compare-options: IgnoreExtraneous"))
 	withOwners := render(t, append(stubs, "--api-versions", "source.toolkit.fluxcd.io/v1,apps.cozystack.io/v1alpha1")...)
 	require.Equal(t, 1, strings.Count(string(withOwners), "kind: CustomResourceDefinition"))
 	_, err := cluster.RenderChart(t.Context(), "--set", "definitions.postgres=true", "--api-versions", "apps.cozystack.io/v1alpha1")

@@ -13,10 +13,12 @@
 {{- end }}
 {{- end -}}
 
-{{/* Annotations that stop Helm, Argo CD and Flux from deleting an object. */}}
+{{/* Annotations that stop Helm, Argo CD and Flux from deleting an object. Once it is no longer rendered, Argo CD would
+     report it as OutOfSync forever. */}}
 {{- define "mintlog.keep" -}}
 helm.sh/resource-policy: keep
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
+argocd.argoproj.io/compare-options: IgnoreExtraneous
 kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end -}}
 
