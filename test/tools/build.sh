@@ -143,5 +143,6 @@ need flux tool
 need prometheus tool
 if [ "$level" = cluster ]; then
   need cloudnative-pg tool
+  link_conda argocd argocd argocd-cli 3.4 || echo "Argo CD is missing, and its test will fail: install micromamba" >&2
   compile cert-manager test/tools/cert-manager "$root/bin/" -s .
 fi
