@@ -63,6 +63,10 @@ func Start(ctx context.Context, directory string, progress io.Writer) (*Postgres
 	} else if p.directory, err = os.MkdirTemp(directory, "postgres-"); err != nil {
 		return nil, err
 	}
+	return p.start(ctx)
+}
+
+func (p *Postgres) start(ctx context.Context) (*Postgres, error) {
 	if err := p.prepare(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("preparing PostgreSQL's data: %w", err), p.Stop())
 	}

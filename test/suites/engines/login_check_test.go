@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/mint/format"
+	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 	"github.com/mintlog/mintlog/test/suites/engines"
@@ -23,9 +24,11 @@ import (
 // startPostgreSQLWithTLS returns a server whose certificate names db.example, and the path of its CA.
 func startPostgreSQLWithTLS(t *testing.T) (*engines.PostgreSQL, string) {
 	t.Helper()
-	server, err := engines.StartPostgreSQL(t.Context(), os.Stderr)
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, server.Stop()) })
+	return enableTLS(t, fromDebian(engines.StartPostgreSQL)(t).(*engines.PostgreSQL))
+}
+
+func enableTLS(t *testing.T, server *engines.PostgreSQL) (*engines.PostgreSQL, string) {
+	t.Helper()
 	authority, err := sandbox.NewAuthority("database")
 	require.NoError(t, err)
 	certificate, key, err := authority.Issue(sandbox.Identity{Name: "db.example", Hosts: []string{"db.example"}})
@@ -43,12 +46,17 @@ func startPostgreSQLWithTLS(t *testing.T) (*engines.PostgreSQL, string) {
 }
 
 func TestPluginLoginCheck(t *testing.T) {
+	t.Run("with the system's PostgreSQL", func(t *testing.T) { checkLogins(t, fromDebian(engines.StartPostgreSQL)(t)) })
+	t.Run("with PostgreSQL "+postgres.Latest, func(t *testing.T) { checkLogins(t, startLatestPostgreSQL(t)) })
+}
+
+func checkLogins(t *testing.T, server listeningEngine) {
 	s := sandbox.Open(t, sandbox.Options{Apiservers: 1})
 	_, err := s.Serve(t.Context())
 	require.NoError(t, err)
 	names, err := s.LayApplication(t.Context(), sandbox.TenantAcme, "checked", "checked", "blue", "green")
 	require.NoError(t, err)
-	postgresql, ca := startPostgreSQLWithTLS(t)
+	postgresql, ca := enableTLS(t, server.(*engines.PostgreSQL))
 	mariadb, password := running.mariadb(), rand.Text()
 	for name, engine := range map[string]engines.Engine{"scram-sha-256": postgresql, "mysql-native": mariadb} {
 		formatter, _ := format.Built(name)

@@ -19,6 +19,15 @@ func StartPostgreSQL(ctx context.Context, progress io.Writer) (*PostgreSQL, erro
 	return &PostgreSQL{started}, nil
 }
 
+// StartLatestPostgreSQL starts the version of postgres.Latest.
+func StartLatestPostgreSQL(ctx context.Context, _ io.Writer) (*PostgreSQL, error) {
+	started, err := postgres.StartLatest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &PostgreSQL{started}, nil
+}
+
 // Apply sets the password of a role as CloudNativePG does, with ALTER ROLE.
 func (p *PostgreSQL) Apply(ctx context.Context, username, stored string) error {
 	return p.SetPassword(ctx, username, stored)

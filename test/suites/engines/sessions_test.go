@@ -182,3 +182,13 @@ func (c *conformance) sessionsAndLockout(t *testing.T) {
 	c.listsSessions(t)
 	c.lockout(t)
 }
+
+// postgresSessions is the part of the conformance test for the latest PostgreSQL.
+func (c *conformance) postgresSessions(t *testing.T) {
+	r, blue := holdingBlue(t, c.sandbox, database{c.engine, c.kind, "pgx"})
+	straggler := r.connect(t, r.Address(), blue)
+	run := r.startSwitch(t, r.restartFlag(), waitForSessions)
+	run.awaitMessage(t, `has a connection from 127.0.0.1 (application "reports")`)
+	require.NoError(t, straggler.Close())
+	assert.Contains(t, run.requireExit(t, 0).messages(), "The engine refuses the old password.")
+}
