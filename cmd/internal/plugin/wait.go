@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
 )
 
@@ -87,12 +88,20 @@ func (w *waiting) check(cmd *cobra.Command) error {
 func (w *waiting) wait(ctx context.Context, c *client, t terminal, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
-	o, err := c.typed.Wait(ctx, name, conditions[w.until], api.WaitOptions{ID: w.id, Progress: t.sayWaiting})
+	var engine *v1alpha1.EngineStatus
+	until := func(credential *v1alpha1.Credential, o v1alpha1.Operation) (string, error) {
+		engine = credential.Status.Engine
+		return conditions[w.until](credential, o)
+	}
+	o, err := c.typed.Wait(ctx, name, until, api.WaitOptions{ID: w.id, Progress: t.sayWaiting})
 	if f := unfinishedWait(err, w.timeout, "See "+c.call(name).history()); f != nil {
 		return f
 	}
 	if err != nil {
 		return c.explain(ctx, c.call(name), err)
+	}
+	if w.until == "applied" && engine.Message != "" {
+		t.say("Warning: %s.", printable.Escape(engine.Message))
 	}
 	met := w.until
 	if w.until == "attributed" {

@@ -19,4 +19,11 @@ spec:
       - {kind: ValuesMap, path: users}
       - {kind: Static, name: backup, owner: platform}
     valuesPath: _passwordHashes.{username}
-    status: {name: clickhouse}
+    status: # never Applied, because the operator finishes before the kubelets have updated its pods
+      kind: Expression
+      object: {group: clickhouse.altinity.com, version: v1, resource: clickhouseinstallations, name: "{release}"}
+      keep: [spec.configuration.users, spec.taskID, status.status, status.taskIDsCompleted]
+      expression: >-
+        !isStored(it.?spec.?configuration.?users[?username + "/password_sha256_hex"].orValue("")) ? "Pending" :
+        has(it.spec.taskID) && !(it.spec.taskID in it.?status.?taskIDsCompleted.orValue([])) ? "Pending" :
+        it.?status.?status.orValue("") == "Aborted" ? "Failed" : "Unknown"

@@ -1,3 +1,4 @@
+# The operator applies no mint or revoke until you restart all Redis pods together. It also copies the password into a ConfigMap.
 apiVersion: databases.spotahome.com/v1
 kind: RedisFailover
 metadata:

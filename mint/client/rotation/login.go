@@ -131,11 +131,7 @@ func (s *switcher) await(ctx context.Context, p planner.Password, until client.C
 // awaitEngine waits until the new password works.
 func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) error {
 	if s.login == nil && s.Settle <= 0 {
-		if err := s.await(ctx, minted, client.Applied); err != nil {
-			return err
-		}
-		s.report("The engine has applied the new password.")
-		return nil
+		return s.awaitApplied(ctx, minted)
 	}
 	if err := s.await(ctx, minted, appliedOrUnknown); err != nil {
 		return err
@@ -148,6 +144,23 @@ func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) err
 		s.report("Logged in with the new password.")
 	}
 	return s.settle(ctx)
+}
+
+// awaitApplied relies on the operator alone, and passes on what its report leaves open.
+func (s *switcher) awaitApplied(ctx context.Context, minted planner.Password) error {
+	var engine *v1alpha1.EngineStatus
+	err := s.await(ctx, minted, func(c *v1alpha1.Credential, o v1alpha1.Operation) (string, error) {
+		engine = c.Status.Engine
+		return client.Applied(c, o)
+	})
+	if err != nil {
+		return err
+	}
+	s.report("The engine has applied the new password.")
+	if engine.Message != "" {
+		s.warn(minted.Credential + ": " + engine.Message)
+	}
+	return nil
 }
 
 func (s *switcher) settle(ctx context.Context) error {

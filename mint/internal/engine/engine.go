@@ -17,6 +17,9 @@ import (
 	"github.com/mintlog/mintlog/store/ledger"
 )
 
+// clickHouseGroup is that of Altinity's operator, which writes its users to a mounted ConfigMap and does not verify them.
+const clickHouseGroup = "clickhouse.altinity.com"
+
 // A Report is the state of an account's newest password. Its message never quotes the operator.
 type Report struct {
 	State, Message string
@@ -55,6 +58,9 @@ func Ask(ctx context.Context, cluster *informers.Cluster, status *definition.Sta
 	case v1alpha1.EngineApplied:
 		if status.Resource() == databaseRoles {
 			return checkFailover(ctx, cluster, secret, object)
+		}
+		if status.Object.Group == clickHouseGroup {
+			r.Message = "the operator has finished, but its pods can get the password a minute or more later: try to log in"
 		}
 	}
 	return r

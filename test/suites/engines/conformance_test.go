@@ -17,6 +17,7 @@ import (
 
 	"github.com/mintlog/mintlog/test/framework/debian"
 	"github.com/mintlog/mintlog/test/framework/need"
+	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/wait"
 	"github.com/mintlog/mintlog/test/suites/engines"
@@ -34,6 +35,7 @@ type conformanceCase struct {
 	slow         bool
 	policy       bool     // the server rejects an alphanumeric password
 	invalidNames []string // both the server and the definition must refuse them
+	missing      missingSecret
 	special      func(*conformance, *testing.T)
 }
 
@@ -43,14 +45,14 @@ var conformanceCases = map[string]conformanceCase{
 	"htpasswd":     {start: fromDebian(startGallery)},
 	"mariadb":      {start: startMariaDBWithPolicy},
 	"mongodb":      {start: fromConda(new(engines.MongoDB)), slow: true, special: (*conformance).arbiter},
-	"mysql":        {start: fromConda(new(engines.MySQL)), policy: true, invalidNames: []string{strings.Repeat("a", 33)}, special: (*conformance).sessionsAndLockout},
+	"mysql":        {start: fromConda(new(engines.MySQL)), policy: true, missing: skipsLaterUsers, invalidNames: []string{strings.Repeat("a", 33)}, special: (*conformance).sessionsAndLockout},
 	"nats":         {start: func(t *testing.T) listeningEngine { return started(t, new(engines.NATS)) }},
-	"opensearch":   {start: startOpenSearch, slow: true, policy: true},
-	"postgres":     {start: startPostgreSQLWithPolicy, invalidNames: []string{"public", "none"}},
-	"postgresrole": {start: startPostgreSQLWithPolicy, invalidNames: []string{"public", "none"}},
+	"opensearch":   {start: startOpenSearch, slow: true, policy: true, special: (*conformance).shortUsername},
+	"postgres":     {start: withPasswordCheck(fromDebian(engines.StartPostgreSQL)), invalidNames: []string{"public", "none"}},
+	"postgresrole": {start: withPasswordCheck(startLatestPostgreSQL), special: (*conformance).postgresSessions, invalidNames: []string{"public", "none"}},
 	"rabbitmq":     {start: fromConda(new(engines.RabbitMQ)), slow: true, special: (*conformance).virtualHosts},
-	"valkey":       {start: fromConda(new(engines.Valkey)), special: (*conformance).userWithoutPassword},
-	"valkeyhashed": {start: fromConda(new(engines.Valkey))},
+	"valkey":       {start: fromConda(new(engines.Valkey)), missing: skipsAllUsers, special: (*conformance).userWithoutPassword},
+	"valkeyhashed": {start: fromConda(new(engines.Valkey)), missing: skipsAllUsers, special: (*conformance).valkeyCluster},
 }
 
 // A conformance is the run of one case.
@@ -219,7 +221,12 @@ func (c *conformance) switchUnderLoad(t *testing.T) {
 
 func (c *conformance) revoke(t *testing.T) {
 	startPlugin(t, c.sandbox, "", "revoke", c.name+".green", "--yes").requireExit(t, 0)
-	c.applyAccount(t, "green")
+	if c.missing != skipsThatUser {
+		c.reconcile(t, "undeclared", "green")
+		require.NoError(t, c.engine.Login(t.Context(), "green", c.passwords["green"]))
+		startPlugin(t, c.sandbox, "", "wait", c.name+".green", "--for=applied").requireExit(t, 1)
+	}
+	c.reconcile(t, "green")
 	c.requireRefused(t, "green", c.passwords["green"])
 }
 
@@ -302,13 +309,20 @@ func startMariaDBWithPolicy(t *testing.T) listeningEngine {
 	return server
 }
 
-func startPostgreSQLWithPolicy(t *testing.T) listeningEngine {
-	server := fromDebian(engines.StartPostgreSQL)(t).(*engines.PostgreSQL)
-	_, err := server.Query(t.Context(), "ALTER ROLE ALL SET session_preload_libraries = passwordcheck;")
-	require.NoError(t, err)
-	_, err = server.Query(t.Context(), "CREATE USER weak PASSWORD 'short';")
-	require.Error(t, err)
-	return server
+func startLatestPostgreSQL(t *testing.T) listeningEngine {
+	postgres.NeedLatest(t)
+	return fromDebian(engines.StartLatestPostgreSQL)(t)
+}
+
+func withPasswordCheck(start func(*testing.T) listeningEngine) func(*testing.T) listeningEngine {
+	return func(t *testing.T) listeningEngine {
+		server := start(t).(*engines.PostgreSQL)
+		_, err := server.Query(t.Context(), "ALTER ROLE ALL SET session_preload_libraries = passwordcheck;")
+		require.NoError(t, err)
+		_, err = server.Query(t.Context(), "CREATE USER weak PASSWORD 'short';")
+		require.ErrorContains(t, err, "too short")
+		return server
+	}
 }
 
 func startOpenSearch(t *testing.T) listeningEngine {
@@ -323,4 +337,17 @@ func (c *conformance) arbiter(t *testing.T) {
 	require.NoError(t, err)
 	run := startPlugin(t, c.sandbox, "wrong", "wait", "--for=login", c.name+".blue", "--address="+address, "--tls=disable", "--timeout=1m")
 	run.awaitMessage(t, "as an arbiter never does")
+}
+
+// shortUsername uses a login that most random passwords resemble. The operator would retry a rejected one forever.
+func (c *conformance) shortUsername(t *testing.T) {
+	_, err := c.sandbox.ApplyAccountSet(t.Context(), tenant, c.kind, c.name, "blue", "green", "a")
+	require.NoError(t, err)
+	c.applyAccount(t, "a")
+	for range 5 {
+		for _, verb := range []string{"mint", "revoke"} {
+			startPlugin(t, c.sandbox, "", verb, c.name+".a", "--yes").requireExit(t, 0)
+			c.applyAccount(t, "a")
+		}
+	}
 }

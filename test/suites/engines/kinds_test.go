@@ -144,7 +144,17 @@ type application struct {
 	credential string
 	username   string
 	applied    string // what the credential says when the operator has come by
-	apply      func(ctx context.Context) error
+	operate    func(ctx context.Context) error
+	// load brings the operator's result into the engine. It is nil if the operator does that itself.
+	load func(ctx context.Context) error
+}
+
+// apply takes every step between the account Secret and the engine.
+func (a application) apply(ctx context.Context) error {
+	if err := a.operate(ctx); err != nil || a.load == nil {
+		return err
+	}
+	return a.load(ctx)
 }
 
 // say stores an object as its operator leaves it.
@@ -164,6 +174,7 @@ func (h *house) applications(t *testing.T) map[string]application {
 	postgresql, mariadb, clickhouse := running.postgresql(), running.mariadb(), running.clickhouse()
 	redis, nginx := running.redis(), running.nginx()
 	cluster := &cloudNativePG{server: postgresql, secrets: h.secret, applied: map[string]string{}, seen: map[string]string{}}
+	installations, failovers := &altinity{server: clickhouse}, &spotahome{server: redis, secrets: h.secret}
 	chart := func(kind string, operate func(context.Context, []object) error) func(context.Context) error {
 		return func(ctx context.Context) error {
 			objects, err := h.rendered(ctx, folder, kind)
@@ -189,32 +200,30 @@ func (h *house) applications(t *testing.T) map[string]application {
 	return map[string]application{
 		"postgres": {postgresql, "postgres-shop.shop-app", "shop.app", "Applied", chart("postgres", func(ctx context.Context, objects []object) error {
 			return errors.Join(cluster.reconcile(ctx, objects), h.say(ctx, objects, "Cluster", cluster.status()))
-		})},
-		"clickhouse": {clickhouse, "clickhouse-shop.report-reader", "report_reader", "Applied", func(ctx context.Context) error {
+		}), nil},
+		"clickhouse": {clickhouse, "clickhouse-shop.report-reader", "report_reader", "Unknown", func(ctx context.Context) error {
 			is, err := h.installation(ctx)
 			if err != nil {
 				return err
 			}
-			if err := clickhouseOperator(ctx, clickhouse, is); err != nil {
+			status, err := installations.reconcile(is)
+			if err != nil {
 				return err
 			}
-			task, _, _ := unstructured.NestedString(is, "spec", "taskID")
 			_, err = h.Apply(ctx, tenant, object{
 				"apiVersion": is["apiVersion"], "kind": is["kind"], "metadata": object{"name": "clickhouse-shop"},
-				"status": object{"status": "Completed", "taskIDsCompleted": []any{task}},
+				"status": status,
 			})
 			return err
-		}},
+		}, installations.refreshVolume},
 		"gallery": {nginx, "gallery-shop.curator", "Curator", "Unknown", chart("gallery", func(ctx context.Context, objects []object) error {
 			return kubelet(ctx, nginx, h.secret, objects)
-		})},
+		}), nil},
 		"mariadb": {mariadb, "mariadb-shop.app", "app", "Unknown", chart("mariadb", func(ctx context.Context, objects []object) error {
 			status, err := mariadbOperator(ctx, mariadb, h.secret, objects)
 			return errors.Join(err, h.say(ctx, objects, "User", status))
-		})},
-		"redis": {redis, "redis-shop.default", "default", "Unknown", file("redis/failover.yaml", func(ctx context.Context, objects []object) error {
-			return redisOperator(ctx, redis, h.secret, objects)
-		})},
+		}), nil},
+		"redis": {redis, "redis-shop.default", "default", "Unknown", file("redis/failover.yaml", failovers.reconcile), failovers.restartPods},
 	}
 }
 
@@ -224,6 +233,7 @@ func TestAMintedPasswordWorksInItsEngineUntilItIsReplacedOrRevoked(t *testing.T)
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) { h.walk(t, a) })
 	}
+	t.Run("the built-in status of ClickHouse is qualified", func(t *testing.T) { h.builtInClickHouse(t, applications["clickhouse"]) })
 	t.Run("what a real account Secret holds is on the page", func(t *testing.T) { h.pageShows(t) })
 	t.Run("nothing that reconciles changes a verifier", func(t *testing.T) { h.verifiersStay(t, applications) })
 	t.Run("Cozystack's controller resets valuesFrom", func(t *testing.T) { h.resetValuesFrom(t, applications["clickhouse"]) })
@@ -253,8 +263,42 @@ func (h *house) walk(t *testing.T, a application) {
 	require.ErrorIs(t, a.engine.Login(t.Context(), a.username, first), engines.ErrRefused, "the replaced password")
 
 	h.ask(t, "revoke", a.credential, "--yes")
+	if a.load != nil {
+		h.finishesEarly(t, a, second)
+	}
 	wait.For(t, func() error { return a.apply(t.Context()) })
 	require.ErrorIs(t, a.engine.Login(t.Context(), a.username, second), engines.ErrRefused, "the revoked password")
+}
+
+// finishesEarly requires that nothing claims a change which the operator has finished and the engine does not have.
+func (h *house) finishesEarly(t *testing.T, a application, oldPassword string) {
+	wait.For(t, func() error { return a.operate(t.Context()) })
+	require.NoError(t, a.engine.Login(t.Context(), a.username, oldPassword))
+	refusal := startPlugin(t, h.Sandbox, "", "wait", a.credential, "--for=applied").requireExit(t, 1)
+	require.Contains(t, refusal.messages(), "try to log in")
+}
+
+// builtInClickHouse uses the status that earlier releases documented, and that existing definitions still name.
+func (h *house) builtInClickHouse(t *testing.T, a application) {
+	example, err := os.ReadFile(kinds + "clickhouse/definition.yaml")
+	require.NoError(t, err)
+	withoutStatus, _, found := strings.Cut(string(example), "    status:")
+	require.True(t, found)
+	require.NoError(t, h.ApplyManifest(t.Context(), "", []byte(withoutStatus+"    status: {name: clickhouse}\n")))
+	defer func() { require.NoError(t, h.ApplyManifest(t.Context(), "", example)) }()
+
+	password := h.ask(t, "mint", a.credential, "--yes")
+	wait.For(t, func() error { return a.operate(t.Context()) })
+	h.saysOfEngine(t, a, "Applied", "a minute or more later")
+	require.ErrorIs(t, a.engine.Login(t.Context(), a.username, password), engines.ErrRefused)
+	const warning = "Warning: .*its pods can get the password a minute or more later"
+	require.Regexp(t, warning, startPlugin(t, h.Sandbox, "", "wait", a.credential, "--for=applied").requireExit(t, 0).messages())
+
+	const other = "clickhouse-shop.app"
+	run := startPlugin(t, h.Sandbox, "", "switch", a.credential, other, "--idle="+other, "--to-secret=clickhouse-login")
+	run.awaitMessage(t, "Minted "+other)
+	wait.For(t, func() error { return a.operate(t.Context()) })
+	require.Regexp(t, warning, run.requireExit(t, 0).messages())
 }
 
 // saysOfEngine waits until the credential says whether the engine has its password.

@@ -118,7 +118,11 @@ func (m *migration) operate(ctx context.Context) error {
 		return err
 	}
 	_, err = mariadbOperator(ctx, m.mariadb, m.secret, []object{user.Object})
-	if err = errors.Join(err, redisOperator(ctx, m.redis, m.secret, []object{failover.Object})); err != nil {
+	redis := &spotahome{server: m.redis, secrets: m.secret}
+	if err = errors.Join(err, redis.reconcile(ctx, []object{failover.Object})); err != nil {
+		return err
+	}
+	if err := redis.restartPods(ctx); err != nil {
 		return err
 	}
 	if cluster, err := get(operated["Cluster"], "postgres-shop"); err == nil {

@@ -69,18 +69,34 @@ func (o *OpenSearch) Version(ctx context.Context) (string, error) {
 	return root.Version.Number, err
 }
 
-// Apply demands four character classes and stores a bcrypt hash, as the security plugin does with its usual policy.
+// Apply demands four character classes, rejects the username and stores a bcrypt hash, as the security plugin does with its usual policy.
 func (o *OpenSearch) Apply(ctx context.Context, username, stored string) error {
 	for _, required := range []string{`[A-Z]`, `[a-z]`, `[0-9]`, `[^A-Za-z0-9]`, `.{8}`} {
 		if !regexp.MustCompile(required).MatchString(stored) {
 			return errors.New("the password does not satisfy the policy " + required)
 		}
 	}
+	if resembles(stored, username) {
+		return errors.New("the password is similar to the username")
+	}
 	hash, err := bcrypt.GenerateFromPassword([]byte(stored), bcrypt.MinCost)
 	if err != nil {
 		return err
 	}
 	return o.Nginx.Apply(ctx, username, string(hash))
+}
+
+// digitsFor has the digits that zxcvbn reads as a letter.
+var digitsFor = map[rune]string{'a': "4", 'b': "8", 'e': "3", 'g': "69", 'i': "1", 'l': "17", 'o': "0", 's': "5", 't': "7", 'z': "2"}
+
+// resembles reports whether zxcvbn finds the username in a password: in any case, reversed or with digits for letters.
+func resembles(password, username string) bool {
+	var forwards, backwards string
+	for _, letter := range strings.ToLower(username) {
+		quoted := regexp.QuoteMeta(string(letter))
+		forwards, backwards = forwards+"["+quoted+digitsFor[letter]+"]", quoted+backwards
+	}
+	return regexp.MustCompile("(?i)" + forwards + "|" + backwards).MatchString(password)
 }
 
 // Address returns the host and port for clients.

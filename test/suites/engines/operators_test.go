@@ -249,36 +249,63 @@ func mariadbOperator(ctx context.Context, server *engines.MariaDB, find secrets,
 	return object{"conditions": []any{object{"type": "Ready", "status": ready}}}, err
 }
 
-// clickhouseOperator writes the users of a ClickHouseInstallation into ClickHouse's files.
-func clickhouseOperator(ctx context.Context, server *engines.ClickHouse, installation object) error {
+// altinity stands in for Altinity's operator. It writes the users to a ConfigMap and completes its task, without
+// restarting the pods or verifying the users.
+type altinity struct {
+	server    *engines.ClickHouse
+	configMap map[string]string
+}
+
+// reconcile returns the status of a ClickHouseInstallation.
+func (a *altinity) reconcile(installation object) (object, error) {
 	users, _, err := unstructured.NestedStringMap(installation, "spec", "configuration", "users")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	profiles, _, err := unstructured.NestedMap(installation, "spec", "configuration", "profiles")
 	if err != nil || len(profiles) == 0 {
-		return errors.Join(errors.New("there are no profiles"), err)
+		return nil, errors.Join(errors.New("there are no profiles"), err)
 	}
 	for setting, value := range users {
 		if strings.HasSuffix(setting, "/profile") && value != "default" {
 			users[setting] = "default" // the tests' server has no other
 		}
 	}
-	return server.Configure(ctx, users)
+	a.configMap = users
+	task, _, _ := unstructured.NestedString(installation, "spec", "taskID")
+	return object{"status": "Completed", "taskIDsCompleted": []any{task}}, nil
 }
 
-// redisOperator keeps the one password of a RedisFailover, which its Secret holds under "password".
-func redisOperator(ctx context.Context, server *engines.Redis, find secrets, objects []object) error {
+// refreshVolume is the kubelet's next update of the mounted ConfigMap.
+func (a *altinity) refreshVolume(ctx context.Context) error {
+	return a.server.Configure(ctx, a.configMap)
+}
+
+// spotahome stands in for the operator of a RedisFailover. It copies the password into a ConfigMap, and neither restarts
+// nor reconfigures the servers.
+type spotahome struct {
+	server    *engines.Redis
+	secrets   secrets
+	configMap string
+}
+
+func (s *spotahome) reconcile(ctx context.Context, objects []object) error {
 	failover, err := one(objects, "RedisFailover")
 	if err != nil {
 		return err
 	}
 	name, _, _ := unstructured.NestedString(failover, "spec", "auth", "secretPath")
-	secret, err := find(ctx, name)
+	secret, err := s.secrets(ctx, name)
 	if err != nil {
 		return err
 	}
-	return server.Apply(ctx, "default", string(secret.Data["password"]))
+	s.configMap = string(secret.Data["password"])
+	return nil
+}
+
+// restartPods is the step that the guide leaves to the user.
+func (s *spotahome) restartPods(ctx context.Context) error {
+	return s.server.Apply(ctx, "default", s.configMap)
 }
 
 // kubelet mounts the projected Secrets of a Deployment.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -31,11 +33,19 @@ type pluginRun struct {
 
 func startPlugin(t *testing.T, s *sandbox.Sandbox, stdin string, arguments ...string) *pluginRun {
 	t.Helper()
-	r := &pluginRun{stderr: filepath.Join(t.TempDir(), "stderr")}
+	return startCommand(t, pluginCommand(t, s, arguments...), stdin)
+}
+
+func pluginCommand(t *testing.T, s *sandbox.Sandbox, arguments ...string) *exec.Cmd {
+	return s.Command(t.Context(), sandbox.ClusterAdmin, "kubectl-credentials", append([]string{"-n", tenant}, arguments...)...)
+}
+
+func startCommand(t *testing.T, command *exec.Cmd, stdin string) *pluginRun {
+	t.Helper()
+	r := &pluginRun{command: command, stderr: filepath.Join(t.TempDir(), "stderr")}
 	stderr, err := os.Create(r.stderr)
 	require.NoError(t, err)
 	defer stderr.Close()
-	r.command = s.Command(t.Context(), sandbox.ClusterAdmin, "kubectl-credentials", append([]string{"-n", tenant}, arguments...)...)
 	r.command.Stdin, r.command.Stdout, r.command.Stderr = strings.NewReader(stdin), &r.stdout, stderr
 	require.NoError(t, r.command.Start())
 	go func() {
@@ -67,6 +77,34 @@ func (r *pluginRun) requireExit(t *testing.T, code int) *pluginRun {
 func (c *conformance) applyAccount(t *testing.T, username string) {
 	t.Helper()
 	require.NoError(t, c.engine.Apply(t.Context(), username, c.storedPassword(t, c.name+"."+username+".account")))
+}
+
+// missingSecret is what an operator does if the Secret of one of its users does not exist.
+type missingSecret int
+
+const (
+	skipsThatUser   missingSecret = iota
+	skipsLaterUsers               // Percona's operator for MySQL
+	skipsAllUsers                 // valkey-operator, which builds one ACL file
+)
+
+// reconcile is one pass of an operator over the users in its object.
+func (c *conformance) reconcile(t *testing.T, usernames ...string) {
+	t.Helper()
+	isMissing := func(username string) bool {
+		_, err := c.core.Secrets(tenant).Get(t.Context(), c.name+"."+username+".account", metav1.GetOptions{})
+		return apierrors.IsNotFound(err)
+	}
+	if c.missing == skipsAllUsers && slices.ContainsFunc(usernames, isMissing) {
+		return
+	}
+	for _, username := range usernames {
+		if !isMissing(username) {
+			c.applyAccount(t, username)
+		} else if c.missing == skipsLaterUsers {
+			return
+		}
+	}
 }
 
 func (c *conformance) storedPassword(t *testing.T, name string) string {

@@ -29,7 +29,7 @@ func (v *Valkey) Start(ctx context.Context) error {
 		return err
 	}
 	v.client.address, v.password, v.rules = net.JoinHostPort(host, plainPort), rand.Text(), map[string]string{}
-	if err := errors.Join(v.writeRule("default", "nopass +ping"), v.writeRule("_operator", ">"+v.password+" +@all")); err != nil {
+	if err := v.writeSystemUsers(); err != nil {
 		return err
 	}
 	return v.start(ctx, process.Options{
@@ -65,11 +65,19 @@ func (v *Valkey) SetRule(ctx context.Context, username, rule string) error {
 	if err := v.writeRule(username, rule); err != nil {
 		return err
 	}
-	reply, err := v.client.ask(ctx, "_operator", v.password, "ACL", "LOAD")
+	return v.command(ctx, "ACL", "LOAD")
+}
+
+func (v *Valkey) command(ctx context.Context, words ...string) error {
+	reply, err := v.client.ask(ctx, "_operator", v.password, words...)
 	if err == nil && reply != "+OK" {
 		return errors.New(reply)
 	}
 	return err
+}
+
+func (v *Valkey) writeSystemUsers() error {
+	return errors.Join(v.writeRule("default", "nopass +ping"), v.writeRule("_operator", ">"+v.password+" +@all"))
 }
 
 func (v *Valkey) writeRule(username, rule string) error {
