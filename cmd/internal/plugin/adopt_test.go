@@ -1,10 +1,12 @@
 package plugin
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 )
@@ -38,4 +40,28 @@ func TestAdoptWithoutManifests(t *testing.T) {
 	err := printManifests(terminal{out: &printed, err: &printed}, &adopt.Plan{})
 	assert.ErrorContains(t, err, "no manifests")
 	assert.Empty(t, printed.String())
+}
+
+func TestAdoptReadsTheClusterOfItsNamespace(t *testing.T) {
+	s := newServer(t)
+	s.command(t, "adopt", "cluster/orders", "--every=30d", "--namespace=shop")
+	require.NotEmpty(t, s.requests())
+	assert.Equal(t, "/apis/postgresql.cnpg.io/v1/namespaces/shop/clusters/orders", s.requests()[0].path)
+}
+
+func TestAdoptListsEveryRefusal(t *testing.T) {
+	var said []string
+	err := preflightFailure(&client{}, []error{errors.New("first\nsecond"), adopt.ErrForbidden}, func(line string) { said = append(said, line) })
+	assert.Equal(t, []string{"Refused: first; second", "Refused: " + adopt.ErrForbidden.Error()}, said)
+	assert.Equal(t, exitRefused, err.(*failure).code)
+}
+
+func TestAdoptOutcome(t *testing.T) {
+	for want, request := range map[string]adopt.Request{
+		"The old login is disabled.":     {DisableOldLogin: true},
+		"secret/orders-db holds a login": {Prepare: true, Secret: "orders-db"},
+	} {
+		a := &adoption{adoptFlags: &adoptFlags{request: request}}
+		assert.Contains(t, a.outcome(nil), want)
+	}
 }
