@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/mintlog/mintlog/internal/jsonscan"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -50,8 +51,8 @@ func Reason(err error) string {
 // eventStart is what every line of kube-apiserver's begins with. It cannot stand inside a JSON string.
 var eventStart = []byte(`{"kind":"Event"`)
 
-// Decode decodes one audit event and reports whether it is ours: a request for a mint or revoke at any stage, or at a final
-// stage a deletecollection of Secrets,
+// Decode decodes one audit event and reports whether it is ours: a request to mintlog or Cozystack for a mint or revoke at
+// any stage, or at a final stage a deletecollection of Secrets,
 // a write of an account Secret, a change of a KMSSecret or a write of a Secret from a KMS. A line that cannot be ours
 // is not decoded, so it gives no error whatever it holds; nor does an event with another object or verb. The event does
 // not alias the line. Its strings and lists are bounded: what is longer is cut and ends in its length and digest.
@@ -201,7 +202,7 @@ func shape(err error) string {
 
 // matches reports whether the event is ours, by its decoded object and never by its URI.
 func matches(e *event.Event) bool {
-	if _, request := e.Operation(); request {
+	if _, request := attribution.Request(e); request {
 		return true
 	}
 	return (e.IsWrite() || e.IsKMS() || e.IsCollectionDelete()) && (e.Stage == event.ResponseComplete || e.Stage == event.Panic)

@@ -103,7 +103,8 @@ func TestOnlyRequestsForOperationsAndWritesOfAccountSecretsAreOurs(t *testing.T)
 	collection := []string{`/postgres-orders.app.account`, ``, `"name":"postgres-orders.app.account",`, ``, `"verb":"update"`, `"verb":"deletecollection"`}
 	f(true, write, collection...)
 	f(false, write, append(collection, `"resource":"secrets"`, `"resource":"pods"`)...)
-	f(false, mint, `"apiGroup":"credentials.cozystack.io"`, `"apiGroup":"core.cozystack.io"`)
+	f(false, mint, `"apiGroup":"credentials.cozystack.io"`, `"apiGroup":"apps.cozystack.io"`)
+	f(true, mint, `"apiGroup":"credentials.cozystack.io"`, `"apiGroup":"core.cozystack.io"`, `/apis/credentials.`, `/apis/core.`)
 
 	kms := []string{`postgres-orders.app.account","uid"`, `orders","uid"`, `"sourceIPs"`, `"userAgent":"secrets.lux.network/orders zap://kms:9999/a?env=b","sourceIPs"`}
 	f(true, write, kms...)

@@ -7,6 +7,7 @@ import (
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -60,7 +61,8 @@ func isOthers(line []byte) bool {
 			return false
 		}
 	}
-	request := is(o.APIGroup, event.Group) && is(o.Resource, event.Resource) && is(l.Verb, "create")
+	mints := is(o.APIGroup, event.Group) || is(o.APIGroup, attribution.CozystackGroup)
+	request := mints && is(o.Resource, event.Resource) && is(l.Verb, "create")
 	write := (len(o.APIGroup) == 0 || is(o.APIGroup, "")) && is(o.Resource, "secrets") && containsAny(l.Verb, writes)
 	change := is(o.APIGroup, event.KMSGroup) && containsAny(l.Verb, writes)
 	return !request && !write && !change

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/mintlog/mintlog/internal/jsonscan"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -22,6 +23,7 @@ var (
 	Streamed = &Selection{
 		words: jsonscan.NewSet(kmsWord,
 			jsonscan.Word{Text: event.Group, Rare: len("credential")},
+			jsonscan.Word{Text: attribution.CozystackGroup, Rare: len("co")},
 			jsonscan.Word{Text: event.AccountSecretSuffix + `"`},
 			jsonscan.Word{Text: "deletecollection", Rare: len("del")}),
 		excludes: func(line []byte) bool { return !likely(line) && isOthers(line) },

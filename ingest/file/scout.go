@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/ingest"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -41,7 +42,7 @@ func (f *follower) scoutAhead(ctx context.Context) {
 	for i := range f.batch {
 		if !succeeded(&f.batch[i]) {
 			waiting++
-		} else if _, request := f.batch[i].Operation(); request {
+		} else if _, request := attribution.Request(&f.batch[i]); request {
 			waiting-- // its RequestReceived is no sign of a flood: a scout would only publish an ordinary backlog twice
 		}
 	}

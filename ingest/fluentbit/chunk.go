@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/ingest/envelope"
 	"github.com/mintlog/mintlog/ingest/internal/losses"
 	"github.com/mintlog/mintlog/ingest/internal/parsed"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -65,6 +66,7 @@ func readChunk(chunk []byte, source string) *contents {
 // does not apply; an unparsed line may still hide a keyword behind escapes.
 var keywords = [][]byte{
 	[]byte(event.Group), []byte(event.AccountSecretSuffix), []byte(event.KMSGroup), []byte("deletecollection"), []byte(`\u00`),
+	[]byte(attribution.CozystackGroup),
 	[]byte("logtag\xa1P"), // a piece of a split line, whose keyword can be in a later piece
 }
 

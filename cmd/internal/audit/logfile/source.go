@@ -82,7 +82,7 @@ func (s *Source) Coverage(ctx context.Context, q change.Query, now time.Time) (a
 func (s *Source) readAccountEvents(ctx context.Context, q change.Query, now time.Time) error {
 	others := map[[3]string]bool{} // one event of each is enough to suggest a name
 	return s.read(ctx, q.Start, q.End, now, &secretsAndCredentials, func(e event.Event, _ string) {
-		if _, isRequest := attribution.Request(&e); !isRequest && !ingest.Streamed.Matches(&e) {
+		if !ingest.Streamed.Matches(&e) {
 			return
 		}
 		namespace, credential := e.Account()
