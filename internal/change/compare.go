@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -53,6 +54,8 @@ type Comparison struct {
 	// ShowsAbsence says whether a new row may conclude from the absence of an event's request or commit. Nil always allows it.
 	// A stored row is not judged by it: that was written in covered time, or by a release that sent no probes.
 	ShowsAbsence func(*event.Event) bool
+	// Cozystack is Span.Cozystack for the changes so far.
+	Cozystack time.Time
 
 	cluster string
 }
@@ -82,6 +85,7 @@ func (c *Comparison) AddChange(change *attribution.Change) {
 	if change.Commit != nil {
 		ids = append(ids, changeID(c.cluster, change.Commit))
 	}
+	c.Cozystack = later(c.Cozystack, lastCozystackWrite(change))
 	hasRows := false
 	for _, id := range ids {
 		if len(c.Stored[id]) > 0 {
@@ -97,9 +101,22 @@ func (c *Comparison) AddChange(change *attribution.Change) {
 	}
 }
 
+// lastCozystackWrite returns the latest time at which Cozystack can have written the Secret for a change, or zero.
+func lastCozystackWrite(c *attribution.Change) time.Time {
+	at := c.Event.RequestReceivedTimestamp.UTC()
+	switch {
+	case cozystack.IsOrigin(c.Class.Origin):
+		return at
+	case c.Class.IsRequest() && c.Event.ObjectRef.APIGroup == attribution.CozystackGroup:
+		return at.Add(attribution.CommitAfter)
+	}
+	return time.Time{}
+}
+
 func (c *Comparison) missing(change *attribution.Change, id string, revision int) Missing {
 	m := Missing{Correction: revision > 1}
 	restsOnAbsence := change.Effect == attribution.EffectFailed || change.Class.Kind() == attribution.KindCommit && !change.InGap
+	restsOnAbsence = restsOnAbsence || change.Class.Origin == cozystack.OriginUnrequested
 	if restsOnAbsence && c.ShowsAbsence != nil && !c.ShowsAbsence(&change.Event) {
 		change, m.Doubted = doubted(*change), &change.Event
 	}
@@ -110,6 +127,9 @@ func (c *Comparison) missing(change *attribution.Change, id string, revision int
 // doubted returns a change as it reads in uncovered time.
 func doubted(change attribution.Change) *attribution.Change {
 	change.InGap = true
+	if change.Class.Origin == cozystack.OriginUnrequested {
+		change.Class.Origin = cozystack.OriginAPI
+	}
 	change.Corroborate(attribution.Corroboration{Uncovered: true})
 	return &change
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -34,21 +35,10 @@ var signedFields = []string{
 // A Row is a change as VictoriaLogs stores it. An empty value is an absent one.
 type Row map[string]string
 
-// A Span says which changes must have rows. The zero value requires none.
-type Span struct {
-	// From is when the archiver began to write rows. Those of older changes were backfilled.
-	From time.Time `json:"from"`
-	// Until is the time before which all sealed events have been compared with the rows.
-	Until time.Time `json:"until"`
-	// Skipped is the time of the newest event that the backfill left out, because the archiver could not check its seal or
-	// VictoriaLogs would not accept its row.
-	Skipped time.Time `json:"skipped,omitzero"`
-}
-
 // Conclusive reports whether an event is a change whose row no other event can alter.
 func Conclusive(c attribution.Class) bool {
 	kind := c.Kind()
-	return c.Outcome == attribution.Succeeded && kind != "" &&
+	return c.Outcome == attribution.Succeeded && kind != "" && c.Origin != cozystack.OriginUnrequested &&
 		kind != attribution.KindCommit && kind != attribution.KindCreate && kind != attribution.KindHousekeeping
 }
 
@@ -92,7 +82,7 @@ func render(cluster string, c *attribution.Change, id string, revision int) Row 
 
 // addSender sets the fields that say who made the change, and returns the same as text.
 func (r Row) addSender(c *attribution.Change) string {
-	if c.Class.Kind() == attribution.KindCommit { // its event names mintlog itself
+	if c.Class.Kind() == attribution.KindCommit { // its event names only the API server that wrote
 		if c.InGap {
 			return attribution.Nobody + ": the request may be missing"
 		}

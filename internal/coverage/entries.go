@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -48,7 +49,7 @@ func (entry *Entry) MayBeOverwrittenBy(e *event.Event, class attribution.Class) 
 		return false
 	}
 	switch class.Kind() {
-	case attribution.KindForeignWrite:
+	case attribution.KindForeignWrite, cozystack.KindPlatformWrite:
 		return entry.Skewed || match.CouldFollow(e, entry.At)
 	case attribution.KindCommit: // unless it is the entry's own
 		return match.Follows(e, entry.At.Add(ledger.WriteBudget))

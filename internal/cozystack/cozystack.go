@@ -7,6 +7,12 @@ const (
 	CredentialsAPI = "/apis/core.cozystack.io/v1alpha1"
 )
 
+// Templates is the resource of CredentialTemplates.
+const Templates = "credentialtemplates"
+
+// ByAnnotation names the user of the last operation on Cozystack's account Secrets. mintlog never sets it.
+const ByAnnotation = "credentials.cozystack.io/by"
+
 // Credentials is Cozystack's resource, as kubectl names it.
 const Credentials = "credentials.core.cozystack.io"
 

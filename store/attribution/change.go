@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/event"
 )
 
@@ -43,7 +44,7 @@ const (
 type Change struct {
 	// Record is the request's final event, or its RequestReceived event if there is no other.
 	Record
-	// Commit is mintlog's Secret write for a mint or revoke, if the log has it.
+	// Commit is the Secret write for a mint or revoke, if the log has it.
 	Commit *event.Event
 	Effect Effect
 	// Pending is set until the attribution deadline has passed.
@@ -82,8 +83,11 @@ func (c *Change) What() string {
 	return "Write"
 }
 
-// ByPlatform reports whether mintlog or Kubernetes made the change as part of an account's life cycle.
+// ByPlatform reports whether mintlog, Cozystack or Kubernetes made the change as part of an account's life cycle.
 func (c *Change) ByPlatform() bool {
+	if c.Class.Origin == cozystack.OriginController || c.Class.Origin == cozystack.OriginMigration {
+		return true
+	}
 	kind := c.Class.Kind()
 	return c.Class.Origin != OriginUser && (kind == KindCreate || kind == KindDelete || kind == KindBulkDelete)
 }

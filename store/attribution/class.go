@@ -8,6 +8,7 @@ package attribution
 import (
 	"slices"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -95,7 +96,7 @@ type Kind string
 const (
 	KindMint         Kind = "Mint"
 	KindRevoke       Kind = "Revoke"
-	KindCommit       Kind = "Commit"       // mintlog stored a password
+	KindCommit       Kind = "Commit"       // mintlog, or Cozystack's API, stored a password
 	KindCreate       Kind = "Create"       // mintlog created an account Secret, by seeding or for a first mint
 	KindForeignWrite Kind = "ForeignWrite" // someone else wrote the Secret, possibly the password
 	KindMetadata     Kind = "Metadata"     // someone else wrote the Secret and kept the password
@@ -118,6 +119,10 @@ var kindRules = []KindRule{
 	{[]Action{ActionPatch, ActionMetadata, ActionDeleteUnknown}, []Origin{OriginMintlog, OriginCollector}, KindHousekeeping},
 	{[]Action{ActionUpdate}, []Origin{OriginMintlog}, KindCommit},
 	{[]Action{ActionCreate}, []Origin{OriginMintlog}, KindCreate},
+	{[]Action{ActionCreate, ActionUpdate}, []Origin{cozystack.OriginAPI}, KindCommit},
+	{[]Action{ActionCreate}, []Origin{cozystack.OriginController}, KindCreate},
+	{[]Action{ActionCreate}, []Origin{cozystack.OriginMigration}, KindMigrate},
+	{[]Action{ActionUpdate, ActionPatch}, []Origin{cozystack.OriginController, cozystack.OriginMigration}, cozystack.KindPlatformWrite},
 	{[]Action{ActionCreate, ActionUpdate, ActionPatch}, nil, KindForeignWrite},
 	{[]Action{ActionMetadata}, nil, KindMetadata},
 	{[]Action{ActionMigrate}, nil, KindMigrate},

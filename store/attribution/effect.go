@@ -98,6 +98,6 @@ func (c *Change) Corroborate(found Corroboration) {
 // Presumed reports whether a request of unknown effect is the only one in a complete log that can own a commit. That
 // is not evidence, but releases before 0.5.0 called such a request Done.
 func (c *Change) Presumed() bool {
-	isSettled := !c.Pending && !c.InGap
+	isSettled := !c.Pending && !c.InGap && !c.isCozystackRequest()
 	return c.Effect == EffectUnknown && isSettled && c.ownsCommit() && c.confirmation != match.OtherSender
 }

@@ -4,17 +4,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 // An Origin says which party sent a request.
 type Origin string
 
-// The origins.
+// The origins. Identities.WithCozystack adds others.
 const (
 	OriginMintlog   Origin = "Mintlog"
 	OriginCollector Origin = "Collector" // Kubernetes garbage collection or namespace deletion
-	OriginUser      Origin = "User"      // anyone else, including anyone who impersonates the other two
+	OriginUser      Origin = "User"      // anyone else, including anyone who impersonates the others
 )
 
 const serviceAccountPrefix = "system:serviceaccount:"
@@ -38,6 +39,8 @@ func NamespacePrefix(namespace string) string { return serviceAccountPrefix + na
 type Identities struct {
 	users  *[]string // a pointer keeps structs that embed Identities comparable
 	prefix string
+
+	cozystack cozystack.Users
 }
 
 // Components returns the identities of components that run as the given users. If one of them is a default
@@ -54,8 +57,14 @@ func Components(users []string) Identities {
 // components' usernames.
 func InNamespace(namespace string) Identities { return Identities{prefix: NamespacePrefix(namespace)} }
 
-// Known reports whether any identity is set.
-func (i Identities) Known() bool { return i != Identities{} }
+// WithCozystack also recognizes the Secret writes of Cozystack's API, controller and migration, by their exact usernames.
+func (i Identities) WithCozystack(users cozystack.Users) Identities {
+	i.cozystack = users
+	return i
+}
+
+// Known reports whether any identity of mintlog is set.
+func (i Identities) Known() bool { return i.users != nil || i.prefix != "" }
 
 // Has reports whether a username is mintlog's.
 func (i Identities) Has(user string) bool {
@@ -86,6 +95,13 @@ func (i Identities) OriginOf(e *event.Event) Origin {
 		return OriginMintlog
 	case slices.Contains(collectors, e.User.Username):
 		return OriginCollector
+	case e.User.Username == "", !e.IsWrite():
+		return OriginUser
+	}
+	for _, writer := range i.cozystack.Writers() {
+		if writer.User == e.User.Username && slices.Contains(writer.Verbs, e.Verb) {
+			return Origin(writer.Origin)
+		}
 	}
 	return OriginUser
 }

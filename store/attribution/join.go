@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
@@ -36,12 +37,17 @@ type Joiner struct {
 	related map[requestKey][]*Change
 	claims  map[entryKey]*claim // of the waiting changes
 	alive   map[string]bool     // UIDs of Secrets that newer changes wrote
+
+	cozystack map[requestKey]cozystackActivity // by account
 }
 
 // NewJoiner returns a Joiner that calls handle with each change, newest first.
 func NewJoiner(o JoinOptions, handle func(*Change) error) *Joiner {
 	o.Deadline = cmp.Or(o.Deadline, DefaultDeadline)
-	return &Joiner{options: o, handle: handle, related: map[requestKey][]*Change{}, claims: map[entryKey]*claim{}, alive: map[string]bool{}}
+	return &Joiner{
+		options: o, handle: handle, related: map[requestKey][]*Change{}, claims: map[entryKey]*claim{}, alive: map[string]bool{},
+		cozystack: map[requestKey]cozystackActivity{},
+	}
 }
 
 // Add takes the next record. Duplicates are harmless. It returns the handler's error.
@@ -73,6 +79,7 @@ func (j *Joiner) endSecond() {
 		unwantedAttempt := !c.Event.Eligible() && !j.wants(c)
 		if !c.claimed && !unwantedAttempt {
 			j.waiting = append(j.waiting, c)
+			j.trackCozystack(c)
 			if j.options.Account != nil && c.Event.Eligible() && j.wants(c) {
 				j.readAccount(c)
 			}
@@ -140,6 +147,7 @@ func (j *Joiner) emit() error {
 	c := j.waiting[0]
 	key := keyOf(&c.Event)
 	c.pair(j.related[key])
+	j.pairCozystack(c)
 	j.waiting = j.waiting[1:]
 	if j.related[key] = j.related[key][1:]; len(j.related[key]) == 0 {
 		delete(j.related, key)
@@ -165,6 +173,9 @@ func (j *Joiner) emit() error {
 
 // isNoise reports whether the change is routine work of the platform that affected no password.
 func (c *Change) isNoise() bool {
+	if cozystack.IsOrigin(c.Class.Origin) { // no ledger shows whether one without a response was stored
+		return !c.Event.Eligible()
+	}
 	kind := c.Class.Kind()
 	return kind == KindHousekeeping || (c.ByPlatform() || kind == KindCommit) && c.Class.Outcome != Succeeded
 }
@@ -174,6 +185,9 @@ func (j *Joiner) conclude(c *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
 	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
+	if c.isCozystackCommit() {
+		j.concludeUnpaired(c)
+	}
 	_, ours := c.Event.Operation()
 	c.covered = ours && !c.InGap && (j.options.Covers == nil || j.options.Covers(&c.Event))
 	c.recent = j.options.Now.Sub(c.Event.StageTimestamp) < accountLag

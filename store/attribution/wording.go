@@ -1,5 +1,7 @@
 package attribution
 
+import "github.com/mintlog/mintlog/internal/cozystack"
+
 // Phrases that "mintlog who" and the dashboard share.
 const (
 	Perhaps          = ", perhaps"
@@ -24,6 +26,8 @@ var wordings = map[Kind]Wording{
 	KindMigrate:      {"migrated, password unchanged", "write"},
 	KindDelete:       {"deleted by hand", "delete"},
 	KindBulkDelete:   {"deleted by deletecollection", "deletecollection"},
+
+	cozystack.KindPlatformWrite: {"written by Cozystack", "write"},
 }
 
 // Wording returns the description of a kind.
@@ -38,6 +42,8 @@ func (c *Change) Describe() string {
 		words.Done = DeletedWithOwner
 	case kind == KindDelete && c.Class.Origin == OriginMintlog:
 		words.Done = DeletedByMintlog
+	case c.Class.Origin == cozystack.OriginUnrequested:
+		words.Done = "written, no request in the log"
 	}
 	switch c.Effect {
 	case EffectRefused:

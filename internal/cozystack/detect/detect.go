@@ -22,7 +22,7 @@ func Cozystack(ctx context.Context, client rest.Interface, namespace string) boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for _, source := range []struct{ api, resource string }{{cozystack.TemplatesAPI, "credentialtemplates"}, {cozystack.CredentialsAPI, "credentials"}} {
+	for _, source := range []struct{ api, resource string }{{cozystack.TemplatesAPI, cozystack.Templates}, {cozystack.CredentialsAPI, "credentials"}} {
 		body, err := client.Get().AbsPath(source.api).Namespace(namespace).Resource(source.resource).Param("limit", "1").
 			SetHeader("Accept", "application/json").MaxRetries(0).DoRaw(ctx)
 		var list struct{ Items []json.RawMessage }

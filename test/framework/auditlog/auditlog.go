@@ -4,8 +4,10 @@ package auditlog
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -105,4 +107,20 @@ func Identities(list []event.Event) []string {
 		ids[i] = list[i].Identity()
 	}
 	return ids
+}
+
+// ToCozystack sends a request to Cozystack's own API instead.
+func ToCozystack(e event.Event) event.Event {
+	const group = "core.cozystack.io"
+	object := *e.ObjectRef
+	object.APIGroup = group
+	e.ObjectRef, e.RequestURI = &object, strings.Replace(e.RequestURI, event.Group, group, 1)
+	return e
+}
+
+// CozystackWrite is the update that Cozystack's API makes for a request. It has an audit ID of its own.
+func CozystackWrite(of event.Event, after time.Duration) event.Event {
+	w := Write(of, after, cozystack.DefaultUsers.API, "update")
+	w.AuditID, w.StageTimestamp = fmt.Sprintf("write-%s-%d", of.AuditID, after), w.RequestReceivedTimestamp.Add(time.Millisecond)
+	return w
 }
