@@ -67,6 +67,7 @@ func credentials() *dashboard.DashboardBuilder {
 			NoValue("None reported")).
 		WithRow(row("Who changed which password")).
 		WithPanel(who()).
+		WithPanel(lastMints()).
 		WithRow(row("Operations in all namespaces")).
 		WithPanel(curve("Operations by outcome", "Mint and revoke requests by response code. 409: a concurrent operation or a failed precondition. 503: check the history before retrying.", "short", 12,
 			query(`round(sum by (operation, code) (increase(mintlog_operations_total[$__rate_interval]))) > 0`, "{{operation}} {{code}}"))).
@@ -141,21 +142,31 @@ func lastChanges() *table.PanelBuilder {
 		Filterable(true)
 }
 
-// who lists every revision of each change row: anyone with insert access could hide a signed row behind a forged
-// correction. A deletecollection has the credential "*".
+// changeRows selects the change rows of the chosen credentials. A deletecollection has the credential "*".
+const changeRows = "{log_source=\"mintlog_change\"} cluster:~`^(${cluster:regex})$` namespace:~`^(${namespace:regex})$` " +
+	"(credential:~`^(${credential:regex})$` or credential:=\"*\")"
+
+// who lists every revision of each change row: anyone with insert access could hide a signed row behind a forged correction.
 func who() *logs.PanelBuilder {
-	const changes = "{log_source=\"mintlog_change\"} cluster:~`^(${cluster:regex})$` namespace:~`^(${namespace:regex})$` " +
-		"(credential:~`^(${credential:regex})$` or credential:=\"*\") | sort by (_time desc, revision desc) limit 500"
-	ask := func(expr string) *variants.UnknownDataqueryBuilder { // the SDK has no type for LogsQL
-		return variants.NewUnknownDataqueryBuilderFromObject(variants.UnknownDataquery{
-			"datasource": source(logsPlugin, logsVariable), "expr": expr, "queryType": "instant", "refId": "A",
-			"maxLines": 500, // some versions of the plugin default to 50
-		})
-	}
-	return logs.NewPanelBuilder().Title("Who changed which password").
-		Description("The last 500 mints, revokes, direct writes, and created and deleted accounts, with their corrections. Unverified: this panel cannot check signatures or detect gaps and restores; \"mintlog who\" does.").
+	return changePanel("Who changed which password", changeRows+" | sort by (_time desc, revision desc) limit 500").
+		Description("The last 500 mints, revokes, direct writes, and created and deleted accounts, with their corrections. Unverified: this panel cannot check signatures or detect gaps and restores; \"mintlog who\" does.")
+}
+
+// lastMints needs no metrics, so it also has Cozystack's own accounts.
+func lastMints() *logs.PanelBuilder {
+	const newest = ` kind:in(Mint,Revoke) effect:=Done | sort by (_time desc) partition by (namespace, credential) limit 1 | sort by (_time desc) limit 500`
+	return changePanel("Last mint or revoke of each credential", changeRows+newest).TimeFrom("1y").
+		Description("From the archive, for up to 500 credentials, including those that Cozystack mints. A later direct write or deletion does not appear here. Unverified, like the panel above.")
+}
+
+func changePanel(title, query string) *logs.PanelBuilder {
+	target := variants.NewUnknownDataqueryBuilderFromObject(variants.UnknownDataquery{ // the SDK has no type for LogsQL
+		"datasource": source(logsPlugin, logsVariable), "expr": query, "queryType": "instant", "refId": "A",
+		"maxLines": 500, // some versions of the plugin default to 50
+	})
+	return logs.NewPanelBuilder().Title(title).
 		Datasource(source(logsPlugin, logsVariable)).Span(24).Height(11).
-		WithTarget(ask(changes)).
+		WithTarget(target).
 		ShowTime(true).WrapLogMessage(true).EnableLogDetails(true).
 		SortOrder(common.LogsSortOrderDescending).DedupStrategy(common.LogsDedupStrategyNone)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -26,8 +27,15 @@ const newest = "math _time as position | sort by (position desc) | delete positi
 var (
 	isRequest  = kind(attribution.KindMint, attribution.KindRevoke)
 	isCommit   = kind(attribution.KindCommit, attribution.KindCreate)
-	byPlatform = "-" + oneOf(attribution.FieldOrigin, attribution.OriginUser) + " " +
+	byPlatform = oneOf(attribution.FieldOrigin, attribution.OriginMintlog, attribution.OriginCollector) + " " +
 		kind(attribution.KindCommit, attribution.KindCreate, attribution.KindDelete, attribution.KindBulkDelete)
+
+	byCozystackPlatform = oneOf(attribution.FieldOrigin, cozystack.OriginController, cozystack.OriginMigration)
+	isCozystackCommit   = oneOf(attribution.FieldOrigin, cozystack.OriginAPI) + " " + kind(attribution.KindCommit)
+	isCozystackRequest  = isRequest + " " + oneOf("objectRef.apiGroup", attribution.CozystackGroup)
+	// cozystackTotals stand in for pairing by time, which LogsQL cannot do. Rows can be duplicated, so they count audit IDs.
+	cozystackTotals = "count_uniq(auditID) if (" + isCozystackRequest + " " + outcome(attribution.Succeeded) + ") cozystack_requests,\n    " +
+		"count_uniq(auditID) if (" + isCozystackCommit + ") cozystack_writes"
 )
 
 // Changes returns a query without a time filter that lists what "mintlog who" lists, newest first, one line each.
@@ -43,7 +51,7 @@ func Changes(s Scope) string {
 		},
 		withClass(s.MintlogNamespace),
 		pipeline{"filter -" + kind(attribution.KindHousekeeping)},
-		withActor(), joined(), described(s.Deadline),
+		withActor(), joined(), withoutRequestedCozystackWrites(), described(s.Deadline),
 		pipeline{
 			"uniq by (_time, auditID, objectRef.namespace, credential, what, who, client)",
 			set("_msg", "<objectRef.namespace>/<credential>: <what>, by <who><client>", ""),
@@ -83,6 +91,7 @@ func withActor() pipeline {
 func joined() pipeline {
 	succeeded, received := outcome(attribution.Succeeded), outcome(attribution.Received)
 	ours := isRequest + " " + oneOf("objectRef.apiGroup", event.Group)
+	ourCommit := isCommit + " " + oneOf(attribution.FieldOrigin, attribution.OriginMintlog)
 	kept := []string{
 		"_time", "who", "client", "admitted", "objectRef.apiGroup",
 		attribution.FieldAction, attribution.FieldOrigin, attribution.FieldOutcome, attribution.FieldKind,
@@ -98,8 +107,8 @@ func joined() pipeline {
 			"uniq_values(event) event",
 			"count_uniq(_time) if (" + ours + ") requests",
 			"count() if (" + ours + " " + succeeded + ") succeeded",
-			"count() if (" + isCommit + " " + succeeded + ") commits",
-			"count() if (" + isCommit + " " + outcome(attribution.Indeterminate) + ") uncertain",
+			"count() if (" + ourCommit + " " + succeeded + ") commits",
+			"count() if (" + ourCommit + " " + outcome(attribution.Indeterminate) + ") uncertain",
 			"min(_time) if (" + ours + ") first_request",
 			"max(_time) if (" + ours + ") last_request",
 		}, ",\n    "),
@@ -107,7 +116,21 @@ func joined() pipeline {
 		"unpack_json from event",
 		"math (first_request - _time) / 1s as early, (_time - last_request) / 1s as late",
 		"filter !(" + byPlatform + " -" + succeeded + ")",
-		fmt.Sprintf("filter !(%s requests:>0 early:<=%g late:<=%g)", isCommit, attribution.CommitBefore.Seconds(), attribution.CommitAfter.Seconds()),
+		fmt.Sprintf("filter !(%s requests:>0 early:<=%g late:<=%g)", ourCommit, attribution.CommitBefore.Seconds(), attribution.CommitAfter.Seconds()),
+	}
+}
+
+// withoutRequestedCozystackWrites drops the writes of Cozystack's API from each hour in which an account has as many
+// successful requests. It must follow joined.
+func withoutRequestedCozystackWrites() pipeline {
+	return pipeline{
+		"pack_json fields (auditID, event, requests, succeeded, commits, uncertain) as change",
+		"stats by (_time:1h, objectRef.namespace, credential) uniq_values(change) change,\n    " + cozystackTotals,
+		"unroll by (change)",
+		"unpack_json from change",
+		"unpack_json from event",
+		"math cozystack_writes - cozystack_requests as surplus",
+		"filter !(" + isCozystackCommit + " surplus:<=0)",
 	}
 }
 
@@ -133,8 +156,8 @@ func described(deadline string) pipeline {
 		p = append(p, set("what", k.Wording().Attempt+" failed", kind(k)+" "+settled+" (succeeded:>0 or commits:=0 uncertain:=0)"))
 	}
 	return append(p,
-		set("client", "", byPlatform),
-		set("who", attribution.Platform, byPlatform),
+		set("client", "", byPlatform+" or "+byCozystackPlatform+" or "+isCozystackCommit),
+		set("who", attribution.Platform, byPlatform+" or "+byCozystackPlatform),
 		set("who", attribution.Nobody+": check with mintlog who", kind(attribution.KindCommit)),
 		set("who", attribution.NotLoggedYet, kind(attribution.KindCommit)+" "+pending),
 	)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
@@ -85,6 +86,11 @@ func withClass(namespace string) pipeline {
 		fill(attribution.FieldOrigin, attribution.OriginUser, "impersonatedUser.username:*"),
 		fill(attribution.FieldOrigin, attribution.OriginMintlog, "user_username:~`^"+attribution.NamespacePrefix(namespace)+"`"),
 		fill(attribution.FieldOrigin, attribution.OriginCollector, oneOf("user_username", attribution.Collectors()...)),
+	)
+	for _, writer := range cozystack.DefaultUsers.Writers() {
+		p = append(p, fill(attribution.FieldOrigin, writer.Origin, oneOf("user_username", writer.User)+" objectRef.resource:=secrets "+oneOf("verb", writer.Verbs...)))
+	}
+	p = append(p,
 		fill(attribution.FieldOrigin, attribution.OriginUser, ""),
 		fill(attribution.FieldAction, attribution.ActionMint, "objectRef.subresource:=mint"),
 		fill(attribution.FieldAction, attribution.ActionRevoke, "objectRef.subresource:=revoke"),

@@ -43,10 +43,17 @@ func Examples() []Example {
 		{"Requests per day", "Successful requests, by operation.",
 			ofRequests("", "filter "+outcome(attribution.Succeeded), "stats by (_time:1d, objectRef.subresource) count_uniq(auditID) requests", newest)},
 		{"Passwords stored by mintlog", "Commits and new accounts. `objectRef.uid` changes when an account is deleted and recreated.",
-			ofWrites(isCommit, listed+"objectRef.uid, "+attribution.FieldKind+")", newest)},
-		{"Last change of each password", "When mintlog last stored each password within the time range, oldest first.",
+			ofWrites(isCommit+" "+oneOf(attribution.FieldOrigin, attribution.OriginMintlog), listed+"objectRef.uid, "+attribution.FieldKind+")", newest)},
+		{"Last change of each password", "When mintlog or Cozystack last stored each password within the time range, oldest first.",
 			ofWrites(isCommit, "stats by (objectRef.namespace, objectRef.name) max(_time) last_change", "sort by (last_change)")},
-		{"Direct writes of account Secrets", "Writes and deletions by anyone except mintlog and garbage collection. The kinds `Metadata` and `Migrate` left the password unchanged.",
+		{"Direct writes of account Secrets", "Writes and deletions by anyone except mintlog, Cozystack and garbage collection. The kinds `Metadata` and `Migrate` left the password unchanged.",
 			ofWrites(oneOf(attribution.FieldOrigin, attribution.OriginUser), listed+"verb, "+users+", "+attribution.FieldKind+")", newest)},
+		{"Cozystack writes without a request", "The hours in which Cozystack's API wrote an account Secret more often than users asked it to. `mintlog who` shows those writes.",
+			slices.Concat(pipeline{month + "(" + requests + "\nor " + writes + ")"}, withClass("mintlog"), pipeline{
+				"filter " + outcome(attribution.Succeeded, attribution.Indeterminate),
+				`replace_regexp if (objectRef.resource:=secrets) ("[.]account$", "") at objectRef.name`,
+				"stats by (_time:1h, objectRef.namespace, objectRef.name) " + cozystackTotals,
+				"math cozystack_writes - cozystack_requests as surplus", "filter surplus:>0", newest,
+			}).String()},
 	}
 }

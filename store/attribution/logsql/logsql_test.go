@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -34,7 +35,8 @@ func randomEvents(r *rand.Rand, at time.Time, n int) []event.Event {
 	e.ObjectRef.Subresource, e.ObjectRef.APIGroup = pick(r, "mint", "revoke"), pick(r, event.Group, event.Group, event.Group, attribution.CozystackGroup)
 	isWrite := r.IntN(2) == 0
 	if isWrite {
-		e = auditlog.Write(e, 0, pick(r, "jane", auditlog.MintServer, attribution.Collectors()[0]), pick(r, "create", "update", "patch", "delete", "deletecollection"))
+		platform := pick(r, cozystack.DefaultUsers.Controller, cozystack.DefaultUsers.Migration)
+		e = auditlog.Write(e, 0, pick(r, "jane", auditlog.MintServer, attribution.Collectors()[0], platform), pick(r, "create", "update", "patch", "delete", "deletecollection"))
 		if e.ObjectRef.UID = ""; e.IsCollectionDelete() {
 			e.ObjectRef.Name = ""
 		}
@@ -86,7 +88,7 @@ func TestQueriesAgreeWithTheGoRules(t *testing.T) {
 		records = append(records, victorialogs.AsCozystack(t, line))
 		records[i]["index"] = i
 	}
-	server, own := victorialogs.Start(t).URL, attribution.InNamespace("mintlog")
+	server, own := victorialogs.Start(t).URL, attribution.InNamespace("mintlog").WithCozystack(cozystack.DefaultUsers)
 	victorialogs.InsertAsCozystack(t, server, records...)
 
 	t.Run("classes", func(t *testing.T) {
@@ -123,6 +125,37 @@ func TestQueriesAgreeWithTheGoRules(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestQueriesCountCozystackWrites(t *testing.T) {
+	start := time.Now().UTC().Add(-24 * time.Hour).Truncate(time.Hour)
+	var records []map[string]any
+	for hour, writes := range []int{1, 2} {
+		request := auditlog.ToCozystack(auditlog.Mint(start.Add(time.Duration(hour)*time.Hour), hour))
+		events := []event.Event{request, request, auditlog.Received(request)}
+		for n := range writes {
+			events = append(events, auditlog.CozystackWrite(request, time.Duration(n)*time.Minute+time.Millisecond))
+		}
+		for _, e := range events {
+			line, err := json.Marshal(e)
+			require.NoError(t, err)
+			records = append(records, victorialogs.AsCozystack(t, line))
+		}
+	}
+	server := victorialogs.Start(t).URL
+	victorialogs.InsertAsCozystack(t, server, records...)
+
+	var senders []string
+	for _, row := range victorialogs.Rows(t, server, Changes(Scope{".*", ".*", ".*", "mintlog", "2m"})) {
+		senders = append(senders, row["who"])
+	}
+	const unpaired = attribution.Nobody + ": check with mintlog who"
+	assert.Equal(t, []string{unpaired, unpaired, "jane", "jane"}, senders)
+
+	examples := Examples()
+	hours := victorialogs.Rows(t, server, examples[len(examples)-1].Query)
+	require.Len(t, hours, 1)
+	assert.Equal(t, []string{start.Add(time.Hour).Format(time.RFC3339), "1"}, []string{hours[0]["_time"], hours[0]["surplus"]})
 }
 
 func who(c *attribution.Change) string {
