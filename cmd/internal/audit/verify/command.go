@@ -40,6 +40,7 @@ func Command() *cobra.Command {
 		Long: `verify checks the rows in VictoriaLogs against mintlog's signatures. It then
 rebuilds each account's history from those rows and compares it with the history
 on the Secret. The result is "intact", "tampered" or "cannot tell", with reasons.
+For Cozystack's own accounts, it checks the history in each CredentialTemplate.
 
 It reads the mintlog-seals ConfigMap and all account Secrets with your
 permissions. With --export and --public-key it checks a file and needs no
@@ -80,19 +81,23 @@ func (f *Flags) run(c *cobra.Command) (err error) {
 	progress := Progress(say)
 	var report *historyverify.Report
 	var mintlog *connect.Installation
+	var theirs *cozystackReport
 	if f.export != "" {
 		report, err = f.verifyExport(c.InOrStdin(), progress)
 	} else if mintlog, err = f.Kubernetes.FindInstallation(c.Context(), "verify"); err == nil {
 		say("reading the account Secrets")
-		report, err = f.Cluster(c.Context(), mintlog, progress)
+		report, theirs, err = f.clusterAndCozystack(c.Context(), mintlog, progress)
 	}
 	if err != nil {
 		return err
 	}
 	if f.output == "json" {
-		err = printable.WriteJSON(c.OutOrStdout(), report, "    ")
+		err = printable.WriteJSON(c.OutOrStdout(), struct {
+			*historyverify.Report
+			Cozystack *cozystackReport `json:"cozystack,omitempty"`
+		}{report, theirs}, "    ")
 	} else {
-		err = Print(c.OutOrStdout(), report)
+		err = printWithCozystack(c.OutOrStdout(), report, theirs)
 	}
 	if err == nil && f.repair && len(Repairable(report)) > 0 {
 		say("waiting for the projector")
@@ -101,24 +106,43 @@ func (f *Flags) run(c *cobra.Command) (err error) {
 	return errors.Join(err, Failure(report, f.strict))
 }
 
-// Cluster verifies the archive and the histories of an installation.
-func (f *Flags) Cluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (report *historyverify.Report, err error) {
+// Cluster verifies the archive and mintlog's own histories.
+func (f *Flags) Cluster(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (*historyverify.Report, error) {
+	o, err := f.options(ctx, mintlog, progress)
+	if err != nil {
+		return nil, err
+	}
+	return historyverify.Cluster(ctx, o)
+}
+
+func (f *Flags) clusterAndCozystack(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (*historyverify.Report, *cozystackReport, error) {
+	o, err := f.options(ctx, mintlog, progress)
+	if err != nil {
+		return nil, nil, err
+	}
+	report, err := historyverify.Cluster(ctx, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	theirs, err := compareCozystack(ctx, mintlog, o, report)
+	return report, theirs, err
+}
+
+func (f *Flags) options(ctx context.Context, mintlog *connect.Installation, progress func(string, int)) (o historyverify.Options, err error) {
 	now := time.Now()
 	settings := live.SettingsOf(mintlog)
-	o := historyverify.Options{
-		Secrets: mintlog.AccountSecrets, OwnUsers: settings.OwnUsers, Deadline: settings.Deadline,
+	o = historyverify.Options{
+		Secrets: ownSecrets(mintlog), OwnUsers: settings.OwnUsers, Deadline: settings.Deadline,
 		Since: CompleteFrom(f.Since.Time(now), now), Now: now, Progress: progress,
 	}
 	if len(o.OwnUsers) == 0 {
 		o.OwnUsers = connect.OwnUsers(settings.Namespace)
 	}
 	if o.Archive, err = f.Archive.DiscoverAndOpen(ctx, mintlog); err != nil {
-		return nil, err
+		return o, err
 	}
-	if o.Record, err = f.Keys.Load(ctx, mintlog); err != nil {
-		return nil, err
-	}
-	return historyverify.Cluster(ctx, o)
+	o.Record, err = f.Keys.Load(ctx, mintlog)
+	return o, err
 }
 
 func repairHistories(ctx context.Context, mintlog *connect.Installation, accounts []string, out io.Writer, confirm bool) error {

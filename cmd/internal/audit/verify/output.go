@@ -30,7 +30,9 @@ func counted[N int | int64](n N, singular, plural string) string {
 }
 
 // Print writes a report as text.
-func Print(out io.Writer, r *historyverify.Report) error {
+func Print(out io.Writer, r *historyverify.Report) error { return printWithCozystack(out, r, nil) }
+
+func printWithCozystack(out io.Writer, r *historyverify.Report, theirs *cozystackReport) error {
 	if r.Log.Rows > 0 {
 		fmt.Fprintf(out, "Checked %s to %s: %s.\n", cli.UTC(r.Log.First), cli.UTC(r.Log.Last), counted(r.Log.Rows, "row matches its signature", "rows match their signatures"))
 		fmt.Fprintf(out, "Signing began at %s.\n", cli.UTC(r.Log.Since))
@@ -46,6 +48,9 @@ func Print(out io.Writer, r *historyverify.Report) error {
 	}
 	if r.Accounts > 0 && r.Log.Rows+r.Log.Unsigned > 0 && len(r.Histories)+len(r.Unverified) == 0 {
 		fmt.Fprintf(out, "%s the log.\n", counted(r.Accounts, "account's history matches", "accounts' histories match"))
+	}
+	if theirs != nil {
+		fmt.Fprintf(out, "The log confirms %s in Cozystack's %s.\n", counted(theirs.Confirmed, "mint or revoke", "mints and revokes"), counted(theirs.Accounts, "history", "histories"))
 	}
 	if r.Result == historyverify.Intact {
 		fmt.Fprintln(out, "Nothing was removed, altered or inserted.")
@@ -63,7 +68,7 @@ func Print(out io.Writer, r *historyverify.Report) error {
 	if len(r.Unprobed) > 0 {
 		fmt.Fprintln(out, coverage.UnreachedNote(r.Unprobed))
 	}
-	for _, rows := range [][][]string{differenceRows(r), historyRows(r)} {
+	for _, rows := range [][][]string{differenceRows(r), historyRows(r), theirs.rows()} {
 		if len(rows) == 1 {
 			continue
 		}
