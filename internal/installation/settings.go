@@ -6,6 +6,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mintlog/mintlog/internal/cozystack"
 )
 
 // Settings are the flags of the components that commands must agree with. A field is zero if no readable workload sets it.
@@ -13,6 +15,7 @@ type Settings struct {
 	Attribution         string
 	AttributionDeadline time.Duration
 	ClusterName         string
+	CozystackUsers      cozystack.Users
 	FrontProxyNames     []string
 	OwnUsers            []string
 	Retention           time.Duration
@@ -44,6 +47,8 @@ func (s *Settings) add(w Workload) {
 			s.AttributionDeadline, _ = time.ParseDuration(value) // the component has rejected an invalid one
 		case "--cluster":
 			s.ClusterName = value
+		case "--" + cozystack.UsersFlag:
+			_ = s.CozystackUsers.Set(value)
 		case "--front-proxy-names":
 			s.FrontProxyNames = splitList(value)
 		case "--own-user":

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -38,6 +39,11 @@ type Entry struct {
 	Pending, Unattributed bool // it names no user yet, or for good
 	Disputed              bool // the audit log and the ledger disagree on its user
 	InGap                 bool
+}
+
+// InvolvesCozystack reports whether a change is a request to Cozystack's own API, or a write by Cozystack.
+func InvolvesCozystack(c *attribution.Change) bool {
+	return cozystack.IsOrigin(c.Class.Origin) || c.Event.ObjectRef.APIGroup == attribution.CozystackGroup
 }
 
 // ForJoin returns the account as a Joiner takes it, or nil if it is gone.

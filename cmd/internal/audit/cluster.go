@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/mintlog/mintlog/internal/cozystack"
 )
 
 // DefaultNamespace is where mintlog is assumed to run if no cluster says.
@@ -31,9 +33,10 @@ var ErrNoArchive = errors.New("neither --log nor --victorialogs is set")
 // Settings are those of an installation.
 type Settings struct {
 	Namespace   string
-	OwnUsers    []string      // empty if it does not set them
-	Deadline    time.Duration // 0 if it does not set one
-	PortForward string        // the command that makes its VictoriaLogs reachable
+	OwnUsers    []string        // empty if it does not set them
+	Cozystack   cozystack.Users // as its archiver has them, or the defaults if its settings are unknown
+	Deadline    time.Duration   // 0 if it does not set one
+	PortForward string          // the command that makes its VictoriaLogs reachable
 }
 
 // A View reads accounts from the credentials API, with the caller's permissions.
@@ -46,6 +49,14 @@ type View interface {
 	CanExist(namespace, name string) bool
 	// CheckServed fails unless List shows every declared login. An empty namespace is any.
 	CheckServed(ctx context.Context, namespace string) error
+}
+
+// ErrNotEnrolled is a View's error for a namespace in which mintlog serves no account.
+var ErrNotEnrolled = errors.New("the namespace is not enrolled")
+
+// BindCozystackUsers adds the flag that replaces Settings.Cozystack.
+func BindCozystackUsers(flags *pflag.FlagSet, users *cozystack.Users) {
+	flags.Var(users, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as api=NAME,controller=NAME,migration=NAME; default: read from the cluster, otherwise those of Cozystack 1.8")
 }
 
 // A ForbiddenError is a refusal by Kubernetes.

@@ -34,6 +34,7 @@ type Search struct {
 	output           string
 	exitCode, strict bool
 	ownUsers         []string
+	cozystack        cozystack.Users
 	incomplete       error           // a log file is damaged
 	watermark        time.Time       // where the answer of an archive ends
 	rereadable       *logfile.Source // nil unless the search skipped the lines without the subject's name
@@ -83,6 +84,7 @@ that was not found.
 			}
 			s.Collector = NewCollector(s.inNamespace(s.Namespace), s.Since, s.Until)
 			defer s.Close()
+			s.useCozystackUsers(cozystack.DefaultUsers)
 			if err := s.readSources(c.Context(), cluster); err != nil {
 				return err
 			}
@@ -99,6 +101,7 @@ that was not found.
 	flags.BoolVar(&s.exitCode, "exit-code", false, "exit 1 if anything is left to rotate, if a source or period is not covered, or if the user is not found")
 	flags.BoolVar(&s.strict, "strict", false, "like --exit-code, but also exit 1 if there is a CHECK row or any \"Not covered:\" line")
 	flags.StringSliceVar(&s.ownUsers, "own-user", nil, "usernames of mintlog's components; default: all ServiceAccounts in mintlog's namespace")
+	audit.BindCozystackUsers(flags, &s.cozystack)
 	if cluster != nil {
 		cluster.Bind(flags)
 	}
@@ -118,6 +121,13 @@ func (s *Search) setPeriod(since, until cli.TimeFlag) (err error) {
 	return cli.Unless(!s.Since.After(s.Now), "--since must not be in the future")
 }
 
+// useCozystackUsers applies unless the flag is set.
+func (s *Search) useCozystackUsers(users cozystack.Users) {
+	if !s.command.Flags().Changed(cozystack.UsersFlag) {
+		s.cozystack = users
+	}
+}
+
 func (s *Search) finishReport() error {
 	if len(s.ownUsers) > 0 {
 		s.Own = attribution.Components(s.ownUsers)
@@ -125,7 +135,7 @@ func (s *Search) finishReport() error {
 	if err := s.searchSkippedLines(s.command.Context()); err != nil {
 		return err
 	}
-	rows, replaced, err := s.Collector.Rows(s.Accounts, s.Own, s.Namespace)
+	rows, replaced, err := s.Collector.Rows(s.Accounts, s.Own.WithCozystack(s.cozystack), s.Namespace)
 	if err != nil {
 		return err
 	}

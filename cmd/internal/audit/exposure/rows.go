@@ -72,7 +72,7 @@ type Row struct {
 	ChangedFor  string `json:"changedFor,omitempty"` // the person or impersonated user behind ChangedBy
 
 	target       *target // the Secret whose switch replaces this password
-	isCozystacks bool    // Cozystack's own API has minted it
+	isCozystacks bool    // Cozystack manages the account
 }
 
 func (r *Row) setChange(action Action, state State, w write) {

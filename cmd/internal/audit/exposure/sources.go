@@ -113,6 +113,7 @@ func (s *Search) searchSkippedLines(ctx context.Context) error {
 func (s *Search) readCluster(ctx context.Context, cluster audit.Cluster) error {
 	settings, _ := cluster.Find(ctx) // a tenant may still list credentials
 	s.Own = attribution.InNamespace(settings.Namespace)
+	s.useCozystackUsers(settings.Cozystack)
 	var logErr error
 	if len(s.Logs) == 0 {
 		logErr = s.readArchive(ctx, cluster)
@@ -147,7 +148,7 @@ func (s *Search) readView(ctx context.Context, cluster audit.Cluster) error {
 		return err
 	}
 	accounts, omitted, err := view.List(ctx, s.Namespace, "")
-	if err != nil {
+	if err != nil && !errors.Is(err, audit.ErrNotEnrolled) {
 		return err
 	}
 	if len(omitted) > 0 {

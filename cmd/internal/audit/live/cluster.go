@@ -14,6 +14,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/projector/seals"
 )
 
@@ -63,7 +64,11 @@ func (c *Cluster) Find(ctx context.Context) (_ audit.Settings, err error) {
 
 // SettingsOf returns what the arguments of an installation's components set.
 func SettingsOf(mintlog *connect.Installation) audit.Settings {
-	return audit.Settings{Namespace: mintlog.Namespace, OwnUsers: mintlog.OwnUsers, Deadline: mintlog.AttributionDeadline}
+	settings := audit.Settings{Namespace: mintlog.Namespace, OwnUsers: mintlog.OwnUsers, Deadline: mintlog.AttributionDeadline, Cozystack: mintlog.CozystackUsers}
+	if len(mintlog.OwnUsers) == 0 { // the archiver's arguments are not known
+		settings.Cozystack = cozystack.DefaultUsers
+	}
+	return settings
 }
 
 func (c *Cluster) Archive(ctx context.Context) (audit.Source, error) {
@@ -117,7 +122,11 @@ func (c *Cluster) View() (_ audit.View, err error) {
 	return view{c.mintlog}, nil
 }
 
+// markForbidden tells the mint server's refusal to serve a namespace from a missing permission. Both have the status 403.
 func markForbidden(err error) error {
+	if apierrors.IsForbidden(err) && strings.HasSuffix(err.Error(), " is not enrolled") {
+		return audit.ErrNotEnrolled
+	}
 	if apierrors.IsForbidden(err) {
 		return audit.ForbiddenError{Err: err}
 	}

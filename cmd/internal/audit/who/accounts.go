@@ -46,6 +46,9 @@ func (r *accountReader) list(ctx context.Context) []*audit.Account {
 		return nil
 	}
 	listed, omitted, err := s.view.List(ctx, s.Namespace, s.Credential)
+	if errors.Is(err, audit.ErrNotEnrolled) { // it has no histories
+		err = nil
+	}
 	r.done = !audit.IsForbidden(err)
 	if err == nil && len(omitted) > 0 {
 		err = errors.New(strings.Join(omitted, "; "))
@@ -71,6 +74,8 @@ func (r *accountReader) get(ctx context.Context, namespace, name string) *audit.
 	}
 	a, err := r.search.view.Get(ctx, namespace, name)
 	switch {
+	case errors.Is(err, audit.ErrNotEnrolled):
+		r.forbidden[namespace] = true
 	case audit.IsForbidden(err):
 		r.forbidden[namespace] = true
 		r.search.lacksPermission("get the credentials of some namespaces")

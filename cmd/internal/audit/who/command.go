@@ -18,6 +18,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -31,6 +32,7 @@ type Options struct {
 	Limit, MaxRows                           int
 	Deadline                                 time.Duration
 	Output                                   string
+	Cozystack                                cozystack.Users
 	Flags                                    *pflag.FlagSet
 
 	allowUnknown bool
@@ -139,6 +141,7 @@ func (f *Options) bind(flags *pflag.FlagSet, cluster audit.Cluster) {
 	flags.IntVar(&f.Limit, "limit", 0, "show only the newest N rows; default: all")
 	flags.IntVar(&f.MaxRows, "max-rows", 0, "for secret/NAME, exit 1 beyond N distinct requests; 30000 take about 100 MiB")
 	flags.StringSliceVar(&f.OwnUsers, "own-user", nil, "usernames of mintlog's components; default: read from the cluster, otherwise all ServiceAccounts in mintlog's namespace")
+	audit.BindCozystackUsers(flags, &f.Cozystack)
 	flags.Var(cli.Duration{Value: &f.Deadline, Least: time.Second}, "attribution-deadline", "how long audit events may take to arrive; if unset, the installation's value applies")
 }
 
@@ -188,6 +191,7 @@ func (s *Search) run(ctx context.Context) (err error) {
 	if q.Start, q.End, err = cli.Between(s.Since, s.Until, s.Now); err != nil {
 		return err
 	}
+	s.useCozystackUsers(cozystack.DefaultUsers)
 	if err := s.open(ctx); err != nil {
 		return err
 	}

@@ -41,6 +41,7 @@ type Search struct {
 
 	lines  []line          // of the table, which is printed at the end
 	newest map[string]*Row // by namespace: the newest request that set a password, unless it is unsigned
+	theirs map[string]bool // the namespaces in which Cozystack made a listed change
 	warned map[string]bool
 	outage string // the key in warned of the probes' current outage
 }
@@ -142,13 +143,14 @@ func (s *Search) list(ctx context.Context, q change.Query, enough func(*attribut
 	if err := s.survey(ctx, q); err != nil {
 		return nil, searched, err
 	}
-	s.newest = map[string]*Row{}
+	s.newest, s.theirs = map[string]*Row{}, map[string]bool{}
 	from := q.Start
 	err = s.eachChange(ctx, q, func(c *Row) error {
 		namespace, _ := c.Event.Account()
 		if !slices.Contains(namespaces, namespace) {
 			namespaces = append(namespaces, namespace)
 		}
+		s.theirs[namespace] = s.theirs[namespace] || audit.InvolvesCozystack(c.Change)
 		if s.newest[namespace] == nil && c.Class.IsRequest() && !c.PasswordUnchanged() && c.Signature != attribution.Unsigned {
 			s.newest[namespace] = c
 		}

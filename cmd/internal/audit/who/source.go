@@ -8,6 +8,7 @@ import (
 
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/audit/logfile"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -47,6 +48,7 @@ func (s *Search) connect(ctx context.Context) (err error) {
 		return err
 	}
 	s.OwnNamespace = settings.Namespace
+	s.useCozystackUsers(settings.Cozystack)
 	if len(s.OwnUsers) == 0 {
 		s.OwnUsers = settings.OwnUsers
 	}
@@ -70,10 +72,17 @@ func (s *Search) readSeals(ctx context.Context) {
 	}
 }
 
-// identities returns the users that count as mintlog.
+// useCozystackUsers applies unless the flag is set.
+func (s *Search) useCozystackUsers(users cozystack.Users) {
+	if !s.Flags.Changed(cozystack.UsersFlag) {
+		s.Cozystack = users
+	}
+}
+
+// identities returns the users that count as mintlog or as Cozystack.
 func (s *Search) identities() attribution.Identities {
 	if len(s.OwnUsers) > 0 {
-		return attribution.Components(s.OwnUsers)
+		return attribution.Components(s.OwnUsers).WithCozystack(s.Cozystack)
 	}
-	return attribution.InNamespace(cmp.Or(s.OwnNamespace, audit.DefaultNamespace))
+	return attribution.InNamespace(cmp.Or(s.OwnNamespace, audit.DefaultNamespace)).WithCozystack(s.Cozystack)
 }

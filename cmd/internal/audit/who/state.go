@@ -2,6 +2,7 @@ package who
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
 
@@ -20,11 +22,18 @@ func (s *Search) suggest(verb, namespace string) string {
 
 // currentState describes the credential's current password, and what to do about it.
 func (s *Search) currentState(ctx context.Context, namespace string) string {
+	if s.view == nil && s.theirs[namespace] {
+		return s.cozystackState(namespace)
+	}
 	if s.view == nil {
 		return "Now: not checked. To see the current state:" + s.suggest("history", namespace)
 	}
 	a, err := s.view.Get(ctx, namespace, s.Credential)
 	switch {
+	case a == nil && s.theirs[namespace]:
+		return s.cozystackState(namespace)
+	case errors.Is(err, audit.ErrNotEnrolled):
+		return "Now: unknown, because mintlog does not serve the namespace " + printable.Word(namespace) + "."
 	case err != nil:
 		return "Now: unknown, because the credential cannot be read: " + cli.ErrorText(err)
 	case a == nil:
@@ -42,6 +51,11 @@ func (s *Search) currentState(ctx context.Context, namespace string) string {
 		state += " A restore brought it back. Revoke it, or mint a new one:" + s.suggest("revoke", namespace)
 	}
 	return "Now: " + state
+}
+
+func (s *Search) cozystackState(namespace string) string {
+	command := cli.Suggest(s.Flags, "kubectl", "get", cozystack.Credentials, s.Credential, "-n", namespace)
+	return "Now: not checked, because Cozystack manages this account. To see its state:\n  " + command
 }
 
 // stateOf describes the origin of the current password, and reports whether it can stay in use. request is the
