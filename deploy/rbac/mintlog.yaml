@@ -63,6 +63,10 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [applicationdefinitions]
     verbs: [get, list, watch]
+  # The namespaces that must not be enrolled, because Cozystack mints there.
+  - apiGroups: [cozystack.io]
+    resources: [credentialtemplates]
+    verbs: [list]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     verbs: [list, watch]
@@ -347,6 +351,9 @@ rules:
     verbs: [get, list]
   - apiGroups: [mintlog.github.io]
     resources: [accountsets]
+    verbs: [list]
+  - apiGroups: [cozystack.io]
+    resources: [credentialtemplates]
     verbs: [list]
 ---
 # Bind this one only in the namespace of VictoriaLogs: it reaches every port of every pod there.

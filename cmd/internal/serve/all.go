@@ -65,6 +65,7 @@ func (f *allFlags) Bind(flags *pflag.FlagSet) {
 	}
 	f.where.BindState(flags)
 	f.archive.BindInsert(flags)
+	bindCozystackUsers(flags)
 	flags.StringVar(&f.keyFile, "key-file", "", "file with the private key that signs archived rows; default: archive.key in --state")
 	for _, part := range []string{"mint", "accounts", "projector"} {
 		f.identities[part] = &connect.ClusterFlags{}

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/internal/connect"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/stream"
@@ -43,11 +45,16 @@ It requires --nats and --victorialogs.`,
 	archive.BindInsert(c.Flags())
 	c.Flags().StringVar(&keyFile, "key-file", "", "file with the private signing key, created if missing; default: a new key at each start")
 	own := c.Flags().StringSlice("own-user", nil, "usernames of mintlog's components, so that archived rows say which writes are mintlog's; required for change rows")
+	bindCozystackUsers(c.Flags())
 	c.Flags().Var(cli.Duration{Value: &deadline, Least: time.Second}, "attribution-deadline", "how long to wait for audit events before writing the change row of an inconclusive request")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		return cli.Unless(len(*own) > 0 || !c.Flags().Changed("own-user"), "--own-user: must not be empty")
 	}
 	return c
+}
+
+func bindCozystackUsers(flags *pflag.FlagSet) {
+	flags.Var(&cozystack.Users{}, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as api=NAME,controller=NAME,migration=NAME; without them, its writes are archived as direct writes")
 }
 
 func archiveParts(p runtime, f *connect.ArchiveFlags, s *stream.Stream, keyFile string, deadline time.Duration) ([]part, error) {
@@ -63,8 +70,9 @@ func archiveParts(p runtime, f *connect.ArchiveFlags, s *stream.Stream, keyFile 
 	if len(own) == 0 {
 		p.Log.Warn("change rows are disabled: --own-user is not set")
 	}
+	theirs := f.Flags.Lookup(cozystack.UsersFlag).Value.(*cozystack.Users)
 	archiver := archive.NewArchiver(archive.ArchiverOptions{
-		Archive: archived, Stream: s, Key: key, Own: attribution.Components(own), Deadline: deadline,
+		Archive: archived, Stream: s, Key: key, Own: attribution.Components(own).WithCozystack(*theirs), Deadline: deadline,
 		Log: p.Log.With("part", "archiver"), Registerer: p.Registry,
 	})
 	return []part{archiver.Run}, nil

@@ -96,6 +96,20 @@ tenantRoles:
   # clusters, bind `mintlog-credentials-view` and `mintlog-credentials-admin`.
   enabled: true
 
+# Cozystack's own credentials API, from Cozystack 1.8.
+cozystack:
+  # Pair Cozystack's Secret writes with their requests. `auto` does so if the cluster serves `core.cozystack.io`. If you render
+  # without cluster access, set `true` on Cozystack. Otherwise those writes are archived as direct writes.
+  audit: auto
+  # Usernames with which Cozystack writes account Secrets. No tenant may be able to authenticate as one of them.
+  users:
+    # Its API server, which stores the passwords that users mint.
+    api: system:serviceaccount:cozy-system:cozystack-api
+    # Its controller, which seeds accounts.
+    controller: system:serviceaccount:cozy-system:cozystack-controller
+    # Its migration, which converts existing passwords.
+    migration: system:serviceaccount:cozy-system:cozystack-migration-hook
+
 # Resources that the mint server and the accounts controller may list and watch in enrolled namespaces, to report whether
 # an engine has applied a password or a revoke.
 engines:

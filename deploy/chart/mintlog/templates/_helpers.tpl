@@ -275,6 +275,17 @@ spec:
 {{- $users | uniq | join "," }}
 {{- end -}}
 
+{{/* The archiver's argument with Cozystack's usernames, or nothing. */}}
+{{- define "mintlog.cozystackArguments" -}}
+{{- $audit := toString .Values.cozystack.audit }}
+{{- if eq $audit "auto" }}{{ $audit = toString (.Capabilities.APIVersions.Has "core.cozystack.io/v1alpha1") }}{{ end }}
+{{- if eq $audit "true" }}
+{{- $pairs := list }}
+{{- range $role, $user := .Values.cozystack.users }}{{ $pairs = append $pairs (printf "%s=%s" $role $user) }}{{ end -}}
+- {{ printf "--cozystack-users=%s" (join "," $pairs) | quote }}
+{{- end }}
+{{- end -}}
+
 {{/* The Services that kube-apiserver calls over TLS, as JSON. */}}
 {{- define "mintlog.tlsServices" -}}
 {{ eq .Values.ingest.source "webhook" | ternary (list "mintlog-mint" "mintlog-ingest") (list "mintlog-mint") | toJson }}

@@ -42,6 +42,9 @@
 - --attribution-deadline={{ . }}
 {{- end }}
 - --own-user={{ include "mintlog.ownUsers" .root }}
+{{- with include "mintlog.cozystackArguments" .root }}
+{{ . }}
+{{- end }}
 {{- end -}}
 
 {{- define "mintlog.arguments.streams" -}}

@@ -8,7 +8,7 @@
 {{- end }}
 {{- /* "helm upgrade --reuse-values" supplies the previous chart's defaults instead of this chart's. */}}
 {{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml }}
-{{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts") (hasKey $values "hostNetwork")) }}
+{{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts") (hasKey $values "hostNetwork") (hasKey $values "cozystack")) }}
 {{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
 {{- end }}
 {{- if not (and (hasKey $values.stream "servers") (hasKey $values.stream "moving") (hasKey $values.stream "drain")) }}

@@ -76,6 +76,9 @@ spec:
             {{- include "mintlog.apiArguments" . | nindent 12 }}
             - --projector-service-account={{ include "mintlog.serviceAccount" (dict "root" . "part" "projector") }}
             - --own-user={{ include "mintlog.ownUsers" . }}
+            {{- with include "mintlog.cozystackArguments" . }}
+            {{ . }}
+            {{- end }}
             {{- include "mintlog.archiveArguments" . | nindent 12 }}
             - --state=/var/lib/mintlog
             {{- include "mintlog.streamSizes" . | nindent 12 }}
