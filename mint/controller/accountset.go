@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/internal/cozystack/detect"
 	"github.com/mintlog/mintlog/mint/definition"
 	"github.com/mintlog/mintlog/mint/informers"
 )
@@ -72,6 +73,9 @@ func (c *Controller) reportNotEnrolled(ctx context.Context, name types.Namespace
 	set, ok := c.Cluster.AccountSet(name.Namespace, name.Name)
 	if !ok {
 		return nil
+	}
+	if detect.Cozystack(ctx, c.Client.Discovery().RESTClient(), name.Namespace) {
+		return c.setReady(ctx, set, 0, reasonNotEnrolled, "mintlog cannot serve this namespace, because Cozystack mints its passwords: move the AccountSet to a namespace without CredentialTemplates")
 	}
 	return c.setReady(ctx, set, 0, reasonNotEnrolled, "the namespace is not enrolled: an administrator must run "+enrollAdvice(set))
 }
