@@ -60,34 +60,41 @@ func packChart(t *testing.T) {
 	require.NoError(t, err, out)
 }
 
-// startPod runs what the chart's StatefulSet would, with its arguments and its ServiceAccount, where the sandbox's files
-// and addresses are.
-func startPod(t *testing.T) {
+// podArguments are those of the chart's StatefulSet, with its ServiceAccount and the sandbox's files and addresses.
+func podArguments(t *testing.T) (arguments []string) {
 	t.Helper()
 	set, err := cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace).Get(t.Context(), "mintlog", metav1.GetOptions{})
 	require.NoError(t, err)
 	kubeconfig, err := cluster.ServiceAccountKubeconfig(t.Context(), set.Spec.Template.Spec.ServiceAccountName, 0)
 	require.NoError(t, err)
-	var arguments []string
 	for _, argument := range set.Spec.Template.Spec.Containers[0].Args {
 		if !strings.HasPrefix(argument, "--audit-log=") && !strings.Contains(argument, "=/etc/mintlog/") { // which adds up, and what is not mounted here
 			arguments = append(arguments, argument)
 		}
 	}
 	certificate, key := cluster.MintCertificate()
-	showCertificate(t, certificate, key)
 	host, port, err := net.SplitHostPort(cluster.MintAddress())
 	require.NoError(t, err)
-	arguments = append(arguments, "--kubeconfig="+kubeconfig, "--bind-address="+host, "--secure-port="+port, "--tls-cert-file="+certificate,
+	return append(arguments, "--kubeconfig="+kubeconfig, "--bind-address="+host, "--secure-port="+port, "--tls-cert-file="+certificate,
 		"--tls-private-key-file="+key, "--state="+cluster.StateDirectory(), "--victorialogs="+cluster.VictoriaLogsURL(),
 		"--metrics-address="+cluster.MetricsAddress(), "--audit-log="+cluster.AuditLog(0))
-	_, err = cluster.Run(t.Context(), "mintlog", cluster.Binary(), arguments...)
+}
+
+// startPod runs what the chart's StatefulSet would.
+func startPod(t *testing.T) {
+	t.Helper()
+	certificate, key := cluster.MintCertificate()
+	showCertificate(t, certificate, key)
+	_, err := cluster.Run(t.Context(), "mintlog", cluster.Binary(), podArguments(t)...)
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	require.NoError(t, cluster.LayAPI(ctx))
+	sets := cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace)
+	set, err := sets.Get(ctx, "mintlog", metav1.GetOptions{})
+	require.NoError(t, err)
 	set.Status.Replicas, set.Status.ReadyReplicas = 1, 1 // the sandbox runs no StatefulSet controller
-	_, err = cluster.Kubernetes(sandbox.ClusterAdmin, 0).AppsV1().StatefulSets(sandbox.Namespace).UpdateStatus(ctx, set, metav1.UpdateOptions{})
+	_, err = sets.UpdateStatus(ctx, set, metav1.UpdateOptions{})
 	require.NoError(t, err)
 }
 

@@ -116,7 +116,8 @@ var expected = map[string]struct {
 		[]string{"last_change", "objectRef.namespace", "objectRef.name"},
 		[]string{"5 tenant-acme " + reader + ".account", "7 tenant-other " + app + ".account", "10 tenant-acme " + app + ".account"},
 	},
-	"Requests per day": {[]string{"objectRef.subresource", "requests"}, []string{"mint 4"}},
+	"Cozystack writes without a request": {}, // see TestCozystackGuide
+	"Requests per day":                   {[]string{"objectRef.subresource", "requests"}, []string{"mint 4"}},
 }
 
 // longQueries are the files of deploy/queries by their titles.
