@@ -234,6 +234,7 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	if err != nil {
 		return err
 	}
+	d.span.Cozystack = timing.Latest(d.span.Cozystack, comparison.Cozystack)
 	// A row that is written in uncovered time keeps its doubt, so it first waits for probes that are only late.
 	held := period{heldSince: cmp.Or(chunk.heldSince, time.Now()), retryAt: time.Now().Add(2 * d.options.Wait)}
 	awaitsProbe := func(e *event.Event) bool {
@@ -302,6 +303,7 @@ func (d *deriver) announce(ctx context.Context) error {
 		return nil
 	}
 	span.From, span.Skipped = timing.Earliest(cmp.Or(c.Derived.From, span.From), now), timing.Latest(c.Derived.Skipped, span.Skipped)
+	span.Cozystack = timing.Latest(c.Derived.Cozystack, span.Cozystack)
 	complete := !span.Until.IsZero()
 	err := d.writer.Announce(ctx, c.Derived, span, d.checked)
 	if errors.Is(err, stream.ErrConflict) || errors.Is(err, stream.ErrFull) {

@@ -178,7 +178,7 @@ func RowTime(e *event.Event) time.Time {
 }
 
 func operationOf(e *event.Event) string {
-	if o, ok := e.Operation(); ok {
+	if o, ok := attribution.Request(e); ok {
 		return string(o)
 	}
 	if e.IsWrite() {

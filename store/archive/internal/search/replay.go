@@ -58,9 +58,6 @@ func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.
 		return nil
 	}
 	found := &results{query: q, handle: func(e event.Event) error {
-		if _, isRequest := e.Operation(); !isRequest && !e.IsWrite() && !e.IsKMS() && !e.IsCollectionDelete() {
-			return nil // a request to the platform's own credentials API
-		}
 		reached = e.RequestReceivedTimestamp
 		if e.Stage != event.RequestReceived && !e.Eligible() {
 			refused++
