@@ -354,7 +354,7 @@ rules:
     verbs: [list]
   - apiGroups: [cozystack.io]
     resources: [credentialtemplates]
-    verbs: [list]
+    verbs: [get, list]
 ---
 # Bind this one only in the namespace of VictoriaLogs: it reaches every port of every pod there.
 apiVersion: rbac.authorization.k8s.io/v1
