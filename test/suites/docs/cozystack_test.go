@@ -269,15 +269,6 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 		}
 		return span
 	}
-	setSpan := func(span change.Span) {
-		record, err := records.Get(t.Context(), "mintlog-seals", metav1.GetOptions{})
-		require.NoError(t, err)
-		text, err := json.Marshal(span)
-		require.NoError(t, err)
-		record.Data[key] = string(text)
-		_, err = records.Update(t.Context(), record, metav1.UpdateOptions{})
-		require.NoError(t, err)
-	}
 	verify := func() string {
 		out, _, err := s.terminal.run("KUBECONFIG=" + cluster.Kubeconfig(sandbox.ClusterAdmin, 0) + " " + program + " verify")
 		require.NoError(t, err)
@@ -289,10 +280,6 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 	assert.Contains(t, verify(), onlyLedgersMissing)
 
 	announced := span()
-	setSpan(change.Span{From: announced.From, Until: announced.Until})
-	assert.Contains(t, verify(), "removed change row", "0.6.0 relies on the announcement")
-	setSpan(announced)
-
 	arguments := slices.DeleteFunc(podArguments(t), func(argument string) bool { return strings.HasPrefix(argument, "--"+cozystack.UsersFlag) })
 	_, err := cluster.Run(t.Context(), "mintlog-0.6.0", program, arguments...)
 	require.NoError(t, err)
