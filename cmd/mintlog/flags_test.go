@@ -24,6 +24,7 @@ func TestEveryFlagOfEveryPartRefusesAWrongValueAndIsNamed(t *testing.T) {
 		"-file": "/no/such/file", "state": file, "set-aside": file, "victorialogs": "victoria-logs:9428", "insert-url": "victoria-logs:9428", "cluster": "",
 		"host": "a b", "scope": "/all", "path": "/credentials/", "attribution": "late", "key-file": filepath.Join(file, "key"), "config": "/no/such/file", "nats-domain": "a.b",
 		"tenant": "a", "front-proxy-names": "a,", "username": "alone", "format": "auto", "audit-log-source": "inode", "retry-after": "0", "max-bytes": "0",
+		"cozystack-users": "hook=jane",
 	}
 	texts := func(name string) []string {
 		best := ""

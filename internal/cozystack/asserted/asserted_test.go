@@ -136,7 +136,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestGeneratedHistories(t *testing.T) {
+func TestOnlyFalseEntriesAreContradicted(t *testing.T) {
 	for seed := range uint64(500) {
 		r := rand.New(rand.NewPCG(seed, 77))
 		skew, offset := time.Duration(r.IntN(9)-4)*second, time.Duration(0)

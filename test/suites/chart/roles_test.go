@@ -28,7 +28,7 @@ func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
 		r.ResourceNames = []string{name}
 		return r
 	}
-	f("mintlog-applications", rule("cozystack.io", "applicationdefinitions", "get list watch"),
+	f("mintlog-applications", rule("cozystack.io", "applicationdefinitions", "get list watch"), rule("cozystack.io", "credentialtemplates", "list"),
 		rule("rbac.authorization.k8s.io", "rolebindings", "list watch"), rule("mintlog.github.io", "accountsets", "list watch"),
 		named(rule("rbac.authorization.k8s.io", "roles", "list watch"), "mintlog-named-mint"))
 	f("mintlog-accounts-cluster", rule("rbac.authorization.k8s.io", "roles", "list watch"),

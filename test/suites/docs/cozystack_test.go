@@ -54,6 +54,7 @@ func TestCozystackGuide(t *testing.T) {
 		"kubectl patch crd":                 nil, // not a part of the audit-only installation
 	})
 	t.Run("who, the change rows and the queries agree", s.checkAnswers)
+	t.Run("verify states its doubts", s.checkDoubts)
 	t.Run("no alert fires", func(t *testing.T) { firing.Expect(t, cluster.MetricsAddress()) })
 	t.Run("nothing advises an enrollment", s.checkAdvice)
 	t.Run("0.6.0 reports no tampering", s.checkRollback)
@@ -257,6 +258,27 @@ func (s *cozystackScenario) checkAdvice(t *testing.T) {
 	assert.Contains(t, out, "because Cozystack mints its passwords")
 }
 
+func (s *cozystackScenario) checkDoubts(t *testing.T) {
+	s.terminal.must(t, "export KUBECONFIG="+cluster.Kubeconfig(sandbox.ClusterAdmin, 0))
+	s.terminal.must(t, "kubectl delete credentialtemplate "+app+" -n "+sandbox.TenantBeta) // the one with the false name
+	beforeInstallation := time.Now().Add(-2 * time.Hour).UTC().Format(time.RFC3339)
+	s.terminal.must(t, fmt.Sprintf(`kubectl patch credentialtemplate %s -n %s --type json --patch '[{"op": "add", "path": "/status/history/-", "value": {"operation": "Mint", "at": %q, "by": "jane"}}]'`,
+		app, sandbox.TenantAcme, beforeInstallation))
+	expectDoubt := func(reason string, flags ...string) {
+		t.Helper()
+		out, err := tool(t, sandbox.TenantRoot, "mintlog", append([]string{"verify", "--strict"}, flags...)...)
+		assert.Error(t, err)
+		assert.Contains(t, out, reason)
+		assert.Contains(t, out, "Result: cannot tell")
+	}
+	expectDoubt("a mint by jane at " + beforeInstallation + ": the archive does not cover that time")
+	s.terminal.await(t, "mintlog verify --strict --since 1h")
+
+	s.terminal.must(t, `kubectl get clusterrole mintlog-auditor -o yaml | sed 's/- credentialtemplates$/- others/' | kubectl replace -f -`)
+	s.terminal.await(t, "! kubectl auth can-i list credentialtemplates.cozystack.io --all-namespaces --as root --as-group tenant-root-admin")
+	expectDoubt("you lack the permission to list credentialtemplates", "--since", "1h")
+}
+
 func (s *cozystackScenario) checkRollback(t *testing.T) {
 	program := release.Since("0.6.0")[0].Program(t, "mintlog")
 	records := cluster.Kubernetes(sandbox.ClusterAdmin, 0).CoreV1().ConfigMaps(sandbox.Namespace)
@@ -285,6 +307,6 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 	require.NoError(t, err)
 	wait.True(t, func() bool { return span().Cozystack.IsZero() && span().Until.After(announced.Until) }, "0.6.0 has not announced its rows")
 	assert.Contains(t, verify(), onlyLedgersMissing)
-	out, _ := tool(t, sandbox.TenantRoot, "mintlog", "verify", "-o", "json")
-	assert.NotContains(t, out, `"fault"`, "the current release accepts the rows that 0.6.0 has added")
+	out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "verify")
+	assert.NoError(t, err, "the current release must accept the rows that 0.6.0 has added: %s", out)
 }
