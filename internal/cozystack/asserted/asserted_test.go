@@ -87,7 +87,7 @@ func TestCompare(t *testing.T) {
 		"the impersonator":            {[]Entry{entry("root", 0)}, minted("root", 0, asJane), nil, "Contradicted by root"},
 		"a slow clock":                {jane, minted("jane", 6*second), nil, "Confirmed"},
 		"a fast clock":                {jane, minted("jane", -5*second), nil, "Confirmed"},
-		"a much faster clock":         {jane, slices.Concat(minted("jane", -time.Minute), minted("ivan", 0)), nil, "Unclear by ivan"},
+		"a much faster clock":         {jane, slices.Concat(minted("jane", -attribution.CommitAfter), minted("ivan", 0)), nil, "Unclear by ivan"},
 		"another name":                {jane, minted("ivan", 0), nil, "Contradicted by ivan"},
 		"another operation":           {jane, minted("jane", 0, revoke), nil, "Contradicted by jane"},
 		"the loser of a conflict":     {jane, append(minted("ivan", 0), minted("jane", 1, conflict)[0]), nil, "Contradicted by ivan"},

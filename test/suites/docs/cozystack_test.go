@@ -30,11 +30,10 @@ const cozystackGuide = "docs/guides/install-on-cozystack.md"
 
 // A cozystackScenario is an audit-only installation beside the stand-in for Cozystack.
 type cozystackScenario struct {
-	t          *testing.T
-	standIn    *cozystackapi.StandIn
-	terminal   *shell
-	winner     string // of the two simultaneous mints
-	misbehaved time.Time
+	t        *testing.T
+	standIn  *cozystackapi.StandIn
+	terminal *shell
+	winner   string // of the two simultaneous mints
 }
 
 func TestCozystackGuide(t *testing.T) {
@@ -54,9 +53,9 @@ func TestCozystackGuide(t *testing.T) {
 		"kubectl patch crd":                 nil, // not a part of the audit-only installation
 	})
 	t.Run("who, the change rows and the queries agree", s.checkAnswers)
+	t.Run("nothing advises an enrollment", s.checkAdvice)
 	t.Run("verify states its doubts", s.checkDoubts)
 	t.Run("no alert fires", func(t *testing.T) { firing.Expect(t, cluster.MetricsAddress()) })
-	t.Run("nothing advises an enrollment", s.checkAdvice)
 	t.Run("0.6.0 reports no tampering", s.checkRollback)
 }
 
@@ -152,7 +151,6 @@ func (s *cozystackScenario) misbehave() {
 	s.standIn.BeforeWrite(nil)
 	out, err := tool(s.t, sandbox.ClusterAdmin, "kubectl", "patch", "secret", app+".account", "-n", sandbox.TenantBeta, "--patch", `{"stringData": {"password": "direct"}}`)
 	require.NoError(s.t, err, out)
-	s.misbehaved = time.Now()
 	s.terminal.must(s.t, s.block("kubectl get credentialtemplates")+" | grep ivan")
 	s.terminal.await(s.t, "mintlog verify | grep 'Result: tampered'")
 	s.terminal.await(s.t, "mintlog who --operation write | grep 'not by mintlog'")
@@ -296,10 +294,17 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 		require.NoError(t, err)
 		return out
 	}
-	wait.True(t, func() bool { return span().Until.After(s.misbehaved) }, "the archiver has not announced the rows")
+	wait.True(t, func() bool { // until then, 0.6.0 expects no rows
+		seals := victorialogs.Rows(t, cluster.VictoriaLogsURL(), `{log_source="mintlog_seal"} | unpack_json from seal fields (at) | math at as sealed | last 1 by (sealed)`)
+		sealed, err := time.Parse(time.RFC3339Nano, seals[0]["at"])
+		require.NoError(t, err)
+		return span().Until.After(sealed)
+	}, "the archiver has not announced the rows")
 	require.NoError(t, cluster.Process("mintlog").Stop())
 	const onlyLedgersMissing = "Result: cannot tell"
-	assert.Contains(t, verify(), onlyLedgersMissing)
+	earlier := verify()
+	assert.Contains(t, earlier, onlyLedgersMissing)
+	assert.Contains(t, earlier, "no change row", "it must have missed the rows of the paired writes")
 
 	announced := span()
 	arguments := slices.DeleteFunc(podArguments(t), func(argument string) bool { return strings.HasPrefix(argument, "--"+cozystack.UsersFlag) })
