@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/test/framework/need"
@@ -53,7 +54,8 @@ func TestArchiverBehindVmauth(t *testing.T) {
 		a.awaitArchived(t)
 	})
 	t.Run("a refused token loses nothing", func(t *testing.T) {
-		write("token", "expired")
+		expired := rand.Text()
+		write("token", expired)
 		a.mint(t)
 		refusal := regexp.MustCompile(`level=(WARN|ERROR).*VictoriaLogs.* 40[01]`)
 		wait.For(t, func() error {
@@ -63,9 +65,13 @@ func TestArchiverBehindVmauth(t *testing.T) {
 			return nil
 		})
 		_, err := a.run(t, "who", "--since=1h")
-		require.Error(t, err)
+		require.ErrorContains(t, err, "check the bearer token")
+		assert.NotContains(t, err.Error(), expired)
 		write("token", token)
 		a.awaitArchived(t)
+		log, err := os.ReadFile(mintlog.LogFile())
+		require.NoError(t, err)
+		assert.NotContains(t, string(log), expired)
 	})
 	t.Run("with basic auth", func(t *testing.T) {
 		a.flags = []string{"--victorialogs-username=archiver", "--victorialogs-password-file=" + write("password", password)}

@@ -104,16 +104,29 @@ func (a *Client) ask(ctx context.Context, doing, path string, header http.Header
 	case answer.StatusCode/100 == 2:
 		return answer, nil
 	case answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden: // a proxy may quote the token
-		failure.text += ": check the bearer token, or the username and password"
+		failure.text += ": " + checkCredentials
 	case answer.StatusCode == http.StatusTooManyRequests && doing == "insert":
 		if isReadOnly(answer) {
 			failure.text += ": it is read-only, because its disk is full"
 		}
 	case header.Get("Content-Encoding") == "": // errors of inserts quote the lines sent
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300))
-		failure.text += fmt.Sprintf(": %q", text)
+		failure.text += ": " + quoteFailure(answer)
 	}
 	return nil, errors.Join(failure, answer.Body.Close())
+}
+
+const checkCredentials = "check the bearer token, or the username and password"
+
+// quoteFailure returns the start of a response, unless that repeats the request's credentials. Some versions of vmauth
+// refuse them with 400, and quote them.
+func quoteFailure(answer *http.Response) string {
+	const quoted = 300
+	_, credential, _ := strings.Cut(answer.Request.Header.Get("Authorization"), " ")
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, int64(quoted+len(credential))))
+	if credential != "" && bytes.Contains(text, []byte(credential)) {
+		return checkCredentials
+	}
+	return fmt.Sprintf("%q", text[:min(len(text), quoted)])
 }
 
 // Rows streams the rows of a LogsQL query. The next row overwrites the one before.
