@@ -58,6 +58,9 @@ func TestWhoOnAnArchive(t *testing.T) {
 	elsewhere.ObjectRef.Namespace, elsewhere.ObjectRef.Name = "shop", ""
 	importSigned(t, server, minted, auditlog.Write(minted, time.Millisecond, "minter", "update"), elsewhere)
 	insertUnsigned(t, server, auditlog.Refused(minted), mintBy("ivan", start, 1), cozystack)
+	before, after := auditlog.ToCozystack(mintBy("pete", start, -2)), mintBy("pete", start, -1)
+	before.ObjectRef.Name, after.ObjectRef.Name = "postgres-orders.moved", "postgres-orders.moved"
+	insertUnsigned(t, server, before, after)
 	key := " --public-key=" + archive.EncodePublicKey(whoTestKey.Public().(ed25519.PublicKey))
 
 	for _, c := range []struct{ arguments, want, unwanted string }{
@@ -65,7 +68,8 @@ func TestWhoOnAnArchive(t *testing.T) {
 		{key, `new password \(unsigned\) +admin-role \(user.extra.sessionName: mira\)`, "refused"},
 		{"", `(?s)Signatures were not checked.*root, acting as jane`, "unsigned"},
 		{"", `shop/\* +deleted by deletecollection, perhaps +olga`, "Now:"},
-		{"postgres-orders.app --context staging", `history postgres-orders.app -n tenant-acme --context staging\n`, "olga"},
+		{"postgres-orders.app --context staging", `get credentials.core.cozystack.io postgres-orders.app -n tenant-acme --context staging\n`, "olga"},
+		{"postgres-orders.moved --context staging", `history postgres-orders.moved -n tenant-acme --context staging\n`, "Cozystack"},
 		{"--by mira -o json", `"person":"mira","personSource":"user.extra.sessionName"`, "root"},
 		{"--by Jane", `is it jane\?`, "WHEN"},
 		{"-n tenant-acm", `is it tenant-acme\?`, "WHEN"},

@@ -41,9 +41,24 @@ type Entry struct {
 	InGap                 bool
 }
 
-// InvolvesCozystack reports whether a change is a request to Cozystack's own API, or a write by Cozystack.
-func InvolvesCozystack(c *attribution.Change) bool {
-	return cozystack.IsOrigin(c.Class.Origin) || c.Event.ObjectRef.APIGroup == attribution.CozystackGroup
+// A Manager is the party that mints an account's passwords.
+type Manager string
+
+// The managers.
+const (
+	ManagedByMintlog   Manager = "mintlog"
+	ManagedByCozystack Manager = "Cozystack"
+)
+
+// ManagerOf returns who managed the account at the time of a change, or "" if the change does not show it.
+func ManagerOf(c *attribution.Change) Manager {
+	switch group := c.Event.ObjectRef.APIGroup; {
+	case cozystack.IsOrigin(c.Class.Origin), group == attribution.CozystackGroup:
+		return ManagedByCozystack
+	case c.Class.Origin == attribution.OriginMintlog, c.Class.IsRequest():
+		return ManagedByMintlog
+	}
+	return ""
 }
 
 // ForJoin returns the account as a Joiner takes it, or nil if it is gone.

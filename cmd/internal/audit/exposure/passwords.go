@@ -19,7 +19,7 @@ type password struct {
 	account *audit.Account // nil if the view lacks it
 	target  *target        // nil unless a switch rotates it
 	held    []heldLogin
-	theirs  bool // Cozystack made one of its changes
+	manager audit.Manager // according to the newest change that shows one
 
 	// These are changes from the log, newest first.
 	mints, myMints, myWrites []*attribution.Change
@@ -62,7 +62,7 @@ func (c *Collector) passwords(accounts []*audit.Account, own attribution.Identit
 
 func (p *password) addChange(c *attribution.Change) {
 	kind, mine := c.Class.Kind(), p.sent(&c.Event)
-	p.theirs = p.theirs || audit.InvolvesCozystack(c)
+	p.manager = cmp.Or(p.manager, audit.ManagerOf(c))
 	direct := kind == attribution.KindForeignWrite || kind == attribution.KindMigrate
 	switch {
 	case kind == attribution.KindMint:
@@ -137,7 +137,7 @@ func (p *password) describe(found result) {
 	if row.target = p.target; len(p.held) > 0 {
 		row.merge(p.contexts[p.target.object])
 	}
-	row.isCozystacks = p.account == nil && p.theirs
+	row.isCozystacks = p.account == nil && p.manager == audit.ManagedByCozystack
 	found[p.key] = row
 }
 

@@ -1,6 +1,7 @@
 package who
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,11 +40,11 @@ type Search struct {
 	sealsRefused bool            // one of them is for the keys
 	accounts     accounts
 
-	lines  []line          // of the table, which is printed at the end
-	newest map[string]*Row // by namespace: the newest request that set a password, unless it is unsigned
-	theirs map[string]bool // the namespaces in which Cozystack made a listed change
-	warned map[string]bool
-	outage string // the key in warned of the probes' current outage
+	lines    []line                   // of the table, which is printed at the end
+	newest   map[string]*Row          // by namespace: the newest request that set a password, unless it is unsigned
+	managers map[string]audit.Manager // by namespace, according to the newest change that shows one
+	warned   map[string]bool
+	outage   string // the key in warned of the probes' current outage
 }
 
 // errEnough ends a listing early.
@@ -143,14 +144,14 @@ func (s *Search) list(ctx context.Context, q change.Query, enough func(*attribut
 	if err := s.survey(ctx, q); err != nil {
 		return nil, searched, err
 	}
-	s.newest, s.theirs = map[string]*Row{}, map[string]bool{}
+	s.newest, s.managers = map[string]*Row{}, map[string]audit.Manager{}
 	from := q.Start
 	err = s.eachChange(ctx, q, func(c *Row) error {
 		namespace, _ := c.Event.Account()
 		if !slices.Contains(namespaces, namespace) {
 			namespaces = append(namespaces, namespace)
 		}
-		s.theirs[namespace] = s.theirs[namespace] || audit.InvolvesCozystack(c.Change)
+		s.managers[namespace] = cmp.Or(s.managers[namespace], audit.ManagerOf(c.Change))
 		if s.newest[namespace] == nil && c.Class.IsRequest() && !c.PasswordUnchanged() && c.Signature != attribution.Unsigned {
 			s.newest[namespace] = c
 		}

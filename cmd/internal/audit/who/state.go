@@ -22,7 +22,7 @@ func (s *Search) suggest(verb, namespace string) string {
 
 // currentState describes the credential's current password, and what to do about it.
 func (s *Search) currentState(ctx context.Context, namespace string) string {
-	if s.view == nil && s.theirs[namespace] {
+	if s.view == nil && s.managers[namespace] == audit.ManagedByCozystack {
 		return s.cozystackState(namespace)
 	}
 	if s.view == nil {
@@ -30,7 +30,7 @@ func (s *Search) currentState(ctx context.Context, namespace string) string {
 	}
 	a, err := s.view.Get(ctx, namespace, s.Credential)
 	switch {
-	case a == nil && s.theirs[namespace]:
+	case a == nil && s.managers[namespace] == audit.ManagedByCozystack:
 		return s.cozystackState(namespace)
 	case errors.Is(err, audit.ErrNotEnrolled):
 		return "Now: unknown, because mintlog does not serve the namespace " + printable.Word(namespace) + "."
