@@ -21,6 +21,7 @@ func TestEventSizeLimit(t *testing.T) {
 		"annotation": func(e *event.Event, text string) {
 			e.Annotations = map[string]string{event.PasswordWrittenAnnotation: text}
 		},
+		"no response": func(e *event.Event, text string) { e.User.Username, e.ResponseStatus = text, nil },
 		"response": func(e *event.Event, text string) {
 			e.Annotations = map[string]string{event.DecisionAnnotation: "allow"}
 			e.User.Username, e.ResponseStatus = text, &event.ResponseStatus{Code: 200, Message: event.ClosedEarly}
