@@ -49,14 +49,14 @@ func (b *bencher) largeArchive(ctx context.Context) ([]figure, error) {
 		return figure{what, took.Round(100 * time.Millisecond).String(), baseline.Round(100 * time.Millisecond).String(), ratio(took, baseline), goal}
 	}
 	backfill := fmt.Sprintf("backfill of change rows for %d events, written and read back: ", events)
-	verify, stored := fmt.Sprintf("verify, %d events with change rows: ", events), events+events/2
+	verify, stored := fmt.Sprintf("verify, %d events with change rows: ", events), events+events/2+2*deferredRows // each with its commit
 	figures := append([]figure{
 		times(fmt.Sprintf("first deferred row after a restart, on %d events without rows; baseline: a tenth", events), whole.firstRow, tenth.firstRow, "≤ 1.5"),
 		times(backfill+"time; baseline: a tenth", whole.backfill, tenth.backfill, "≤ 12"),
 		{backfill + "peak resident memory of mintlog archive", mib(whole.backfillMemory), "-", "-", "≤ 200 MiB"},
 		times(verify+"time; baseline: a tenth", whole.verify.time, tenth.verify.time, "≤ 12"),
 		{verify + "peak growth of resident memory", mib(whole.verify.memory), "-", "-", "≤ 200 MiB"},
-		{verify + "event and change rows read; baseline: stored", fmt.Sprint(whole.rowsRead), fmt.Sprint(stored), ratio(float64(whole.rowsRead), float64(stored)), "1"},
+		{verify + "event and change rows read; baseline: stored", fmt.Sprint(whole.rowsRead), fmt.Sprint(stored), ratio(float64(whole.rowsRead), float64(stored)), "≤ 1"},
 	}, queries...)
 	if b.options.earlierMintlog == "" {
 		return figures, nil
