@@ -250,7 +250,8 @@ func (c *Checker) addIfMissing(a *account, entry *audit.Entry) {
 		return
 	}
 	c.insert(c.rowOf(a.Account, entry))
-	mayBeArchived := a.hasRequest[entry.ID] && !explained
+	hasRequest := a.hasRequest[entry.ID] || c.hasConfirmedRequest(entry)
+	mayBeArchived := hasRequest && !explained
 	if mayBeArchived || coverage.InTransit(entry.At, c.Watermark) {
 		return
 	}
@@ -266,6 +267,24 @@ func (c *Checker) addIfMissing(a *account, entry *audit.Entry) {
 	case !explained:
 		c.Coverage.Exclude(span)
 	}
+}
+
+// hasConfirmedRequest reports whether a commit confirms the sender of a request that fits an entry. The entry itself names
+// no impersonator if several senders have used its audit ID.
+func (c *Checker) hasConfirmedRequest(entry *audit.Entry) bool {
+	for _, request := range c.rows {
+		if !request.MayBe(entry.ID) {
+			continue
+		}
+		confirms := func(owner *Row) bool {
+			isSameAccount := c.known(&owner.Event) == c.known(&request.Event)
+			return isSameAccount && owner.Commit != nil && match.Confirm(owner.Commit, &request.Event) == match.Confirmed
+		}
+		if slices.ContainsFunc(c.rows, confirms) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Checker) rowOf(h *audit.Account, entry *audit.Entry) *Row {

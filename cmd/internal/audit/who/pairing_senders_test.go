@@ -156,3 +156,37 @@ func (m *concurrentMints) check(t *testing.T, state pipelineState, seed uint64) 
 		require.False(t, m.coverage.Complete(), listing)
 	}
 }
+
+// Several senders reuse one audit ID as jane, and get no response. The history then names no impersonator.
+func TestReusedAuditIDWithoutAResponse(t *testing.T) {
+	unanswered := func(impersonator string, milliseconds int) event.Event {
+		request := auditlog.At(mint(0, 503), second(100).Add(time.Duration(milliseconds)*time.Millisecond))
+		if impersonator != "" {
+			request = asJane(impersonator, request)
+			request.ImpersonatedUser.Groups = []string{"chosen-by-" + impersonator}
+		}
+		return request
+	}
+	committed := unanswered("root", 100)
+	for name, c := range map[string]struct {
+		archived   []event.Event
+		isComplete bool
+	}{
+		"the sender retried, and jane followed": {[]event.Event{unanswered("root", 0), committed, unanswered("", 400)}, true},
+		"jane came just before the commit":      {[]event.Event{committed, unanswered("", 105)}, true},
+		"the committed request is lost":         {[]event.Event{unanswered("olga", 0)}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := entry(0, 0, "")
+			e.ID, e.JoinKey, e.At, e.Revision = "operation", match.JoinKey("operation", committed.AuditID), second(100), 2
+			e.By, e.Succeeded = committed.EffectiveUser(), false
+			commit := auditlog.At(auditlog.Commit(committed, 0), second(100).Add(110*time.Millisecond))
+			m := &concurrentMints{
+				events:  append(c.archived, commit),
+				history: []audit.Entry{e, {Entry: coverage.Entry{Operation: ledger.Create, At: start, Revision: 1}}},
+			}
+			m.requestRows(t)
+			require.Equal(t, c.isComplete, m.coverage.Complete(), m.coverage.Missing)
+		})
+	}
+}
