@@ -38,7 +38,12 @@ func TestSavedLogOfAHole(t *testing.T) {
 		cut.Probes = slices.Delete(slices.Clone(log.Probes), i, i+1)
 		late.First = hole.From.Add(time.Second)
 		interrupted.Coverage.Missing = []Span{{From: log.Last.Add(-2 * time.Second), Until: log.Last.Add(-time.Second), Detail: "a file is missing"}}
-		for name, partial := range map[string]SavedLog{"lacks a probe": cut, "starts late": late, "lacks a file": interrupted} {
+		foreign := log
+		foreign.Probes = slices.Clone(log.Probes)
+		for i := range foreign.Probes {
+			foreign.Probes[i].Series++
+		}
+		for name, partial := range map[string]SavedLog{"lacks a probe": cut, "starts late": late, "lacks a file": interrupted, "is of another series": foreign} {
 			require.NotEmpty(t, c.WhyNotFilled(hole, partial), "seed %d, a log that %s", seed, name)
 		}
 
