@@ -20,6 +20,15 @@ func (c *client) pointToCozystack(ctx context.Context, a call, f *failure) *fail
 	return f
 }
 
+// warnOfCozystack reports whether a search of all namespaces has left out accounts that Cozystack mints.
+func (c *client) warnOfCozystack(ctx context.Context, t terminal) bool {
+	if !detect.CozystackAnywhere(ctx, c.rest) {
+		return false
+	}
+	t.say("Warning: the accounts that Cozystack mints were not checked. To list them, run: %s", c.call("").kubectl("get", cozystack.Credentials, "-A"))
+	return true
+}
+
 func (c call) cozystackHint() string {
 	hint := fmt.Sprintf("Cozystack mints the passwords in %s, and this plugin does not use its API. Do not enroll the namespace. ", printable.Name(c.namespace))
 	switch {

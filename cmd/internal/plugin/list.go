@@ -140,6 +140,8 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		selector, _ := labels.Parse(l.selector) // it was validated
 		unchecked = c.warnOfUnlistedLogins(ctx, t, pages, selector)
 	}
+	isSearch := l.olderThan.text != "" || l.by != ""
+	omitsCozystack := err == nil && l.all && isSearch && c.warnOfCozystack(ctx, t)
 	var listed []*v1alpha1.Credential
 	if err == nil && (l.selection != selection{} || l.exitCode || l.output == "csv") {
 		pages, listed, err = l.apply(t, pages, accept == acceptTable)
@@ -166,6 +168,8 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		return &failure{err: fmt.Errorf("namespaces that could not be checked: %d", skipped), code: exitRefused}
 	case l.strict && unchecked > 0:
 		return other("", "--strict: the logins of AccountSets could not all be checked")
+	case l.strict && omitsCozystack:
+		return other("", "--strict: Cozystack's accounts were not checked")
 	}
 	return nil
 }

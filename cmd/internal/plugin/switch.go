@@ -244,10 +244,7 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 		}
 		return nil
 	}
-	f := s.explain(ctx, c, err, hint)
-	if isNotEnrolled(err) {
-		f = c.pointToCozystack(ctx, c.call(""), f)
-	}
+	f := c.pointToCozystack(ctx, c.call(""), s.explain(ctx, c, err, hint))
 	if leaked := s.options.Leaked; slices.Contains(s.options.Credentials[:], leaked) {
 		f.hint += fmt.Sprintf("\nThe leaked password may still work. To revoke it now and lock its clients out, run: kubectl credentials revoke -n %s %s%s",
 			printable.Name(c.namespace), printable.Name(leaked), c.clusterFlags)
