@@ -163,7 +163,7 @@ func (d *Doctor) lookAtArchive(ctx context.Context, _ *cluster) []Finding {
 	}
 	keeps, err := d.Archive.Retention(ctx)
 	if err != nil {
-		return []Finding{fail("check that VictoriaLogs runs, and that --victorialogs is reachable from this machine and is not vlinsert", "cannot query the archive: %s", words(err))}
+		return []Finding{fail("check that VictoriaLogs runs and accepts your credentials, and that --victorialogs is reachable from this machine and is not vlinsert", "cannot query the archive: %s", words(err))}
 	}
 	findings := []Finding{judgeRetention(keeps, d.Retention)}
 	if d.Archive.HasDiskLimit(ctx) {

@@ -235,6 +235,14 @@ func (s *cozystackScenario) checkAdvice(t *testing.T) {
 	assert.NoError(t, err, out)
 	assert.NotContains(t, out, "mintlog enroll")
 
+	out, err = tool(t, sandbox.ClusterAdmin, "kubectl-credentials", "list", "-A", "--older-than", "1s", "--strict")
+	assert.Error(t, err)
+	assert.Contains(t, out, "the accounts that Cozystack mints were not checked")
+
+	out, err = tool(t, sandbox.Jane, "mintlog", "verify")
+	assert.Error(t, err)
+	assert.Contains(t, out, "verify needs the ClusterRole mintlog-auditor")
+
 	out, err = tool(t, sandbox.TenantRoot, "mintlog", "exposure", sandbox.Jane, "-o", "json")
 	require.NoError(t, err, out)
 	var report struct {
@@ -301,6 +309,9 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 		return span().Until.After(sealed)
 	}, "the archiver has not announced the rows")
 	require.NoError(t, cluster.Process("mintlog").Stop())
+	out, err := tool(t, sandbox.TenantRoot, "mintlog", "verify")
+	assert.Error(t, err)
+	assert.Contains(t, out, "cannot ask mintlog's API", "an outage must not read as a missing permission")
 	const onlyLedgersMissing = "Result: cannot tell"
 	earlier := verify()
 	assert.Contains(t, earlier, onlyLedgersMissing)
@@ -308,10 +319,10 @@ func (s *cozystackScenario) checkRollback(t *testing.T) {
 
 	announced := span()
 	arguments := slices.DeleteFunc(podArguments(t), func(argument string) bool { return strings.HasPrefix(argument, "--"+cozystack.UsersFlag) })
-	_, err := cluster.Run(t.Context(), "mintlog-0.6.0", program, arguments...)
+	_, err = cluster.Run(t.Context(), "mintlog-0.6.0", program, arguments...)
 	require.NoError(t, err)
 	wait.True(t, func() bool { return span().Cozystack.IsZero() && span().Until.After(announced.Until) }, "0.6.0 has not announced its rows")
 	assert.Contains(t, verify(), onlyLedgersMissing)
-	out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "verify")
+	out, err = tool(t, sandbox.ClusterAdmin, "mintlog", "verify")
 	assert.NoError(t, err, "the current release must accept the rows that 0.6.0 has added: %s", out)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/mintlog/mintlog/cmd/internal/audit/live"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
@@ -69,6 +70,9 @@ the exit status.`,
 	return cli.NoArguments(c)
 }
 
+const permissionAdvice = `verify needs the ClusterRole mintlog-auditor, and mintlog-archive-access in the namespace of VictoriaLogs.
+If mintlog has accounts of its own, it must also list Secrets in all namespaces. --export needs no permission.`
+
 func (f *Flags) run(c *cobra.Command) (err error) {
 	if f.repair && f.export != "" {
 		return errors.New("--repair cannot be combined with --export")
@@ -87,6 +91,9 @@ func (f *Flags) run(c *cobra.Command) (err error) {
 	} else if mintlog, err = f.Kubernetes.FindInstallation(c.Context(), "verify"); err == nil {
 		say("reading the account Secrets")
 		report, theirs, err = f.clusterAndCozystack(c.Context(), mintlog, progress)
+	}
+	if apierrors.IsForbidden(err) {
+		return fmt.Errorf("%w\n%s", err, permissionAdvice)
 	}
 	if err != nil {
 		return err

@@ -92,7 +92,11 @@ func ownSecrets(mintlog *connect.Installation) func(context.Context, func(*corev
 		if !apierrors.IsForbidden(err) || !auditsCozystack(mintlog) {
 			return err
 		}
-		if served, omitted, listErr := mintlog.Credentials(ctx, "", ""); listErr != nil || len(served)+len(omitted) > 0 {
+		served, omitted, listErr := mintlog.Credentials(ctx, "", "")
+		if listErr != nil {
+			return fmt.Errorf("cannot ask mintlog's API whether it has accounts of its own: %w", listErr)
+		}
+		if len(served)+len(omitted) > 0 {
 			return err
 		}
 		return nil
