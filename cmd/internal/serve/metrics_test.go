@@ -76,7 +76,9 @@ func everyMetric(t *testing.T) []string {
 	add((&ingestFlags{auditLogs: []string{filepath.Join(state, "audit.log")}}).parts(p, s, state))
 	add((&webhookFlags{address: "127.0.0.1:0", certFile: certificate, keyFile: key, clientCAFile: ca, setAside: filepath.Join(state, "aside")}).parts(p, s))
 	add((&projectFlags{workers: 1, own: []string{"mint"}}).parts(p, s, house, kubernetes, time.Minute))
-	add(archiveParts(p, &connect.ArchiveFlags{Flags: &pflag.FlagSet{}, URL: "http://127.0.0.1:1", Cluster: "c"}, s, filepath.Join(state, "key"), 0))
+	archiveFlags := &pflag.FlagSet{}
+	bindCozystackUsers(archiveFlags)
+	add(archiveParts(p, &connect.ArchiveFlags{Flags: archiveFlags, URL: "http://127.0.0.1:1", Cluster: "c"}, s, filepath.Join(state, "key"), 0))
 	add((&kmsFlags{host: "127.0.0.1:1", scope: "/{namespace}", serviceAccount: "kms"}).parts(p, house, kubernetes))
 	_, err = fluentbit.New(fluentbit.Options{Name: "n", TagPrefix: "audit.", Publisher: s, Registerer: p.Registry})
 	require.NoError(t, err)
