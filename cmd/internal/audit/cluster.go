@@ -56,7 +56,7 @@ var ErrNotEnrolled = errors.New("the namespace is not enrolled")
 
 // BindCozystackUsers adds the flag that replaces Settings.Cozystack.
 func BindCozystackUsers(flags *pflag.FlagSet, users *cozystack.Users) {
-	flags.Var(users, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as api=NAME,controller=NAME,migration=NAME; default: read from the cluster, otherwise those of Cozystack 1.8")
+	flags.Var(users, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as ROLE=NAME pairs for api, controller and migration; default: read from the cluster, otherwise those of Cozystack 1.8")
 }
 
 // A ForbiddenError is a refusal by Kubernetes.

@@ -3,6 +3,7 @@ package help
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -46,6 +47,18 @@ var groups = []group{
 func Install(root *cobra.Command, template string) {
 	cobra.AddTemplateFunc("flagSections", flagSections)
 	root.SetUsageTemplate(template)
+	showHelp := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, arguments []string) { // cobra renders the template into a buffer, which has no width
+		c.SetContext(context.WithValue(context.Background(), widthKey{}, printable.Width(c.OutOrStdout())))
+		showHelp(c, arguments)
+	})
+}
+
+type widthKey struct{}
+
+func widthOf(c *cobra.Command) int {
+	width, _ := cmp.Or(c.Context(), context.Background()).Value(widthKey{}).(int)
+	return cmp.Or(width, defaultWidth)
 }
 
 // Template returns cobra's usage template with grouped flags.
@@ -72,11 +85,10 @@ func flagSections(c *cobra.Command, flags *pflag.FlagSet) string {
 	for _, g := range groups {
 		titles = append(titles, g.title+" flags")
 	}
-	width := cmp.Or(printable.Width(c.OutOrStdout()), defaultWidth)
 	var sections []string
 	for _, title := range titles {
 		if set := sets[title]; set != nil && set.HasAvailableFlags() {
-			sections = append(sections, title+":\n"+strings.TrimRight(set.FlagUsagesWrapped(width), " \n"))
+			sections = append(sections, title+":\n"+strings.TrimRight(set.FlagUsagesWrapped(widthOf(c)), " \n"))
 		}
 	}
 	return strings.Join(sections, "\n\n")

@@ -146,3 +146,15 @@ func TestNothingButAPasswordSendsAnEscapeToATerminalWithOrWithoutNoColor(t *test
 		}
 	}
 }
+
+func TestHelpWrapsAtTheTerminalsWidth(t *testing.T) {
+	flagLines := func(columns uint16) (count int) {
+		p := openPTY(t, columns)
+		require.Equal(t, exitOK, <-p.sitting(t, newServer(t), nil, "list", "--help"))
+		p.awaits(t, "--help")
+		_, flags, _ := strings.Cut(p.shown.String(), "Flags:")
+		flags, _, _ = strings.Cut(flags, "--help")
+		return strings.Count(flags, "\n")
+	}
+	assert.Less(t, flagLines(160), flagLines(80))
+}

@@ -54,7 +54,7 @@ It requires --nats and --victorialogs.`,
 }
 
 func bindCozystackUsers(flags *pflag.FlagSet) {
-	flags.Var(&cozystack.Users{}, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as api=NAME,controller=NAME,migration=NAME; without them, its writes are archived as direct writes")
+	flags.Var(&cozystack.Users{}, cozystack.UsersFlag, "usernames with which Cozystack writes account Secrets, as ROLE=NAME pairs for api, controller and migration; without them, its writes are archived as direct writes")
 }
 
 func archiveParts(p runtime, f *connect.ArchiveFlags, s *stream.Stream, keyFile string, deadline time.Duration) ([]part, error) {
