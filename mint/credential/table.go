@@ -118,6 +118,10 @@ func by(c *v1alpha1.Credential) string {
 		return unknown
 	}
 	o := c.Status.History[0]
+	isItsGap := func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingGap) && f.Revision == o.Revision }
+	if o.By == "" && slices.ContainsFunc(c.Status.Findings, isItsGap) {
+		return "<not known yet>"
+	}
 	if o.By == "" {
 		return "<" + strings.ToLower(o.Attribution) + ">"
 	}

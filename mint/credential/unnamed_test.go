@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,7 @@ func TestOperationWithoutAUser(t *testing.T) {
 			v := viewer{now: func() time.Time { return now }, retention: 24 * time.Hour, gaps: openGaps{c.gap}}
 			view, _ := v.view(mintedSecret(c.history))
 			assert.Equal(t, c.findings, findingTypes(view))
+			assert.Equal(t, strings.Contains(c.findings, "Gap"), by(view) == "<not known yet>")
 			assert.Equal(t, c.inGaps, summarize(view, now, Settling).inGaps)
 			var messages string
 			for _, f := range view.Status.Findings {

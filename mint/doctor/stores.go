@@ -222,7 +222,7 @@ func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 		return []Finding{fail("check the projector's pod, its log and mintlog_projector_failures_total",
 			"the newest operation, on %s/%s, is unattributed although the archive has its audit event: the projector does not write histories", newest.Namespace, newest.credential())}
 	}
-	return []Finding{warn("run kubectl credentials history for each; if the events, stream and grants checks pass, follow docs/alerts.md, MintlogUnattributedOperation",
+	return []Finding{warn("run kubectl credentials history for each, and follow docs/alerts.md: MintlogUserNotKnownYet if it says \"not known yet\", otherwise MintlogUnattributedOperation",
 		"%s whose newest operation is unattributed: %s", counted(len(unnamed), "account", "accounts"), some(unnamed))}
 }
 
