@@ -179,8 +179,12 @@ func (c call) later(err error) string {
 
 // unknown is for an error that does not say whether the password was changed. The command has sent its request once.
 func (c call) unknown() string {
+	loss := ""
+	if c.subresource == "mint" {
+		loss = ", whose password would be lost"
+	}
 	return "Unless the server says that nothing was written, the password may have changed. The request was not retried.\n" +
-		"Before you " + c.subresource + " again, check for a new entry, whose password would be lost: " + c.history()
+		"Before you " + c.subresource + " again, check for a new entry" + loss + ": " + c.history()
 }
 
 // isNotServed tells an unknown API from an unknown object. kube-apiserver responds with plain text, or since 1.38 with a
