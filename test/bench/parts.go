@@ -18,8 +18,11 @@ import (
 // A partsMode is what the chart runs in mode parts with VictoriaLogs, default replicas and one control-plane node.
 type partsMode struct {
 	streamServers int
-	strict        bool
+	strict        bool // also creates the accounts of the strict scenario
 }
+
+// servingMint is the position among a mode's commands of the mint server that the APIService points to.
+const servingMint = 1
 
 // start returns the processes that it has started, also with an error.
 func (m partsMode) start(ctx context.Context, s *sandbox.Sandbox) (processes []*process.Process, err error) {
@@ -55,7 +58,22 @@ func (m partsMode) start(ctx context.Context, s *sandbox.Sandbox) (processes []*
 	if err != nil {
 		return processes, err
 	}
-	return processes, s.AwaitNamed(ctx, sandbox.Call{Person: sandbox.Jane, Path: credentials[0]}, minted.ID, sandbox.Jane)
+	err = s.AwaitNamed(ctx, sandbox.Call{Person: sandbox.Jane, Path: credentials[0]}, minted.ID, sandbox.Jane)
+	if err != nil || !m.strict {
+		return processes, err
+	}
+
+	// The sandbox waits for new accounts with dry runs that bypass kube-apiserver, which a strict server refuses.
+	if _, err := s.LayApplication(ctx, sandbox.TenantAcme, "strict", sandbox.Users(strictAccounts)...); err != nil {
+		return processes, err
+	}
+	processes[len(stream.Servers)+servingMint].Kill()
+	arguments := slices.Concat(commands[servingMint], stream.Flags("mint"), []string{"--attribution=strict", "--metrics-address="})
+	strict, err := s.RunWith(ctx, process.Options{Name: "mint-strict", Path: binary, Arguments: arguments})
+	if err != nil {
+		return processes, err
+	}
+	return append(processes, strict), s.LayAPI(ctx)
 }
 
 func killAll(processes []*process.Process) {
@@ -84,9 +102,6 @@ func (m partsMode) commands(ctx context.Context, s *sandbox.Sandbox, stream *str
 		return nil, err
 	}
 	mint := slices.Clip(append([]string{"mint"}, s.MintArguments("")...))
-	if m.strict {
-		mint = slices.Clip(slices.Concat(mint, stream.Flags("mint"), []string{"--attribution=strict"}))
-	}
 	replicated := [][]string{
 		{"accounts", "--kubeconfig=" + accountsConfig},
 		slices.Concat([]string{"project", "--kubeconfig=" + projectorConfig}, stream.Flags("projector")),

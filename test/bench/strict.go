@@ -41,9 +41,6 @@ func (b *bencher) strictByStreamServers(ctx context.Context) (figures []figure, 
 		if startErr != nil {
 			return nil, startErr
 		}
-		if _, err := s.LayApplication(ctx, sandbox.TenantAcme, "strict", sandbox.Users(strictAccounts)...); err != nil {
-			return nil, err
-		}
 		installations = append(installations, &bencher{sandbox: s})
 	}
 	var took [2][]time.Duration
