@@ -43,9 +43,14 @@ var groups = []group{
 	{"Component", []string{"log-level", "metrics-address"}},
 }
 
+// cobra keeps template functions in a global map without a lock, so they are registered before any command exists.
+func init() {
+	cobra.AddTemplateFunc("flagSections", flagSections)
+	cobra.AddTemplateFunc("groupsExcept", groupsExcept)
+}
+
 // Install gives a program a usage template, which may call flagSections with a command and a set of its flags.
 func Install(root *cobra.Command, template string) {
-	cobra.AddTemplateFunc("flagSections", flagSections)
 	root.SetUsageTemplate(template)
 	showHelp := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, arguments []string) { // cobra renders the template into a buffer, which has no width

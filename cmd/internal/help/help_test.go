@@ -71,3 +71,16 @@ func TestMoveToTopic(t *testing.T) {
 		assert.Equal(t, "ran serve", page(t, newRoot(), "serve"))
 	})
 }
+
+func TestProgramsShareNoState(t *testing.T) {
+	roots := map[string]*cobra.Command{}
+	for _, moved := range []string{"Questions:", "Servers:"} {
+		root := command("tool")
+		root.AddGroup(&cobra.Group{ID: "Questions:", Title: "Questions:"}, &cobra.Group{ID: "Servers:", Title: "Servers:"})
+		MoveToTopic(root, moved, "topic", "")
+		roots[moved] = root
+	}
+	for moved, root := range roots {
+		assert.NotContains(t, page(t, root, "--help"), moved)
+	}
+}

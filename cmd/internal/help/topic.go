@@ -18,8 +18,10 @@ func MoveToTopic(root *cobra.Command, groupID, name, summary string) {
 		}
 	}
 	root.AddCommand(&cobra.Command{Use: name, Short: summary, Long: list.String()})
-	cobra.AddTemplateFunc("listedGroups", func(c *cobra.Command) []*cobra.Group {
-		return slices.DeleteFunc(slices.Clone(c.Groups()), func(g *cobra.Group) bool { return g.ID == groupID })
-	})
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "$group := .Groups", "$group := listedGroups .", 1))
+	listed := fmt.Sprintf("$group := groupsExcept . %q", groupID)
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "$group := .Groups", listed, 1))
+}
+
+func groupsExcept(c *cobra.Command, groupID string) []*cobra.Group {
+	return slices.DeleteFunc(slices.Clone(c.Groups()), func(g *cobra.Group) bool { return g.ID == groupID })
 }
