@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -103,7 +104,8 @@ func TestOutage(t *testing.T) {
 
 	t.Run("is not closed by a damaged file", func(t *testing.T) {
 		mint := bytes.LastIndex(saved, []byte(`"subresource":"mint"`))
-		out, err := replay(save(t, append(append(saved[:mint:mint], '\n'), saved[mint:]...)))
+		lineEnd := mint + bytes.IndexByte(saved[mint:], '\n')
+		out, err := replay(save(t, slices.Concat(saved[:mint], saved[lineEnd:])))
 		assert.Error(t, err)
 		assert.Contains(t, out, "closed no gap")
 		out, err = replay(save(t, []byte("not an audit log\n")))
