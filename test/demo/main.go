@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
@@ -25,15 +26,15 @@ const credential = "postgres-orders.app"
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := tell(ctx); err != nil {
+	if err := tell(ctx, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "\nthe demo failed:", err)
 		os.Exit(1)
 	}
 }
 
 // tell tells the story and stops everything, however it ends.
-func tell(ctx context.Context) (err error) {
-	s := &story{out: os.Stdout}
+func tell(ctx context.Context, out io.Writer) (err error) {
+	s := &story{out: out}
 	defer func() { err = errors.Join(err, s.close()) }()
 	s.introduce()
 	for _, step := range []struct {
