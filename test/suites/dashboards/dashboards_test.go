@@ -22,6 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/retry"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/store/ledger"
 	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
@@ -247,9 +248,21 @@ func TestDashboards(t *testing.T) {
 			return err
 		})
 	})
+	t.Run("next rotations", func(t *testing.T) {
+		credentials, err := s.ApplyAccountSet(t.Context(), sandbox.TenantAcme, "Postgres", "shop", "blue", "green")
+		require.NoError(t, err)
+		status, err := s.Mint(t.Context(), sandbox.Call{Person: sandbox.Jane, Path: credentials[0] + "/mint"})
+		require.NoError(t, err)
+		_, err = s.Output(t.Context(), sandbox.ClusterAdmin, "kubectl", "annotate", "accountset", "shop", "-n", sandbox.TenantAcme,
+			annotation.Rotations+`=[{"credentials": ["shop.blue", "shop.green"], "secret": "shop-db", "every": "30d"}]`)
+		require.NoError(t, err)
+		row := func(s series) string { return fmt.Sprint(s.Metric["target"], " ", int64(s.number())) }
+		due := status.At.Add(30*24*time.Hour).Unix() * 1000
+		p.expect(t, panels["Next rotations"].Targets[0].Expr, row, []string{fmt.Sprint("shop-db ", due)})
+	})
 	t.Run("every panel", func(t *testing.T) {
 		// These are empty on a healthy installation that reads files.
-		quiet := []string{"Overdue rotations", "Next rotations", "Ingest lag", "Time since the last webhook batch", "Dropped, by reason", "Rejected webhook batches", "Projector failures, by reason"}
+		quiet := []string{"Overdue rotations", "Ingest lag", "Time since the last webhook batch", "Dropped, by reason", "Rejected webhook batches", "Projector failures, by reason"}
 		for title, panel := range panels {
 			if panel.Type == "logs" {
 				continue
