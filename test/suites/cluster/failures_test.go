@@ -239,7 +239,7 @@ func (s *failureScenario) checkAlerts(t *testing.T, expected string) {
 		return nil
 	})
 	fired := s.queryPrometheus(t, `count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2h]))`).String()
-	pending := s.queryPrometheus(t, `count by (alertname) (ALERTS{alertstate="pending"})`).String()
+	pending := s.queryPrometheus(t, `count by (alertname, consumer) (ALERTS{alertstate="pending"})`).String()
 	s.addToReport(t, "alerts that have fired: %q; pending now: %q", fired, pending)
 	for _, accusation := range []string{"MintlogUnattributedOperation", "MintlogStreamRecreated"} {
 		assert.NotContains(t, fired, accusation)
