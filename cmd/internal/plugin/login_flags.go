@@ -120,6 +120,9 @@ func splitAddress(address string) (host string, port uint16, err error) {
 // Account prepares to log in to a credential's account.
 func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*login.Account, error) {
 	name := cmp.Or(f.engine, login.Detect(spec.Application.Kind, spec.Format))
+	if name == "" {
+		return nil, errors.New("cannot detect the engine without an account Secret: set --engine")
+	}
 	engine, known := login.Engines[name]
 	if !known {
 		return nil, fmt.Errorf("cannot detect the engine of kind %q: set --engine", spec.Application.Kind)

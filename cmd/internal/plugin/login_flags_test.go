@@ -30,3 +30,16 @@ func TestLoginBackoff(t *testing.T) {
 		})
 	}
 }
+
+func TestUnknownEngine(t *testing.T) {
+	for kind, want := range map[string]string{
+		"":       "cannot detect the engine without an account Secret: set --engine",
+		"Ledger": `cannot detect the engine of kind "Ledger": set --engine`,
+	} {
+		t.Run(want, func(t *testing.T) {
+			flags := loginFlags{Address: "db"}
+			_, err := flags.Account(v1alpha1.CredentialSpec{Application: v1alpha1.ApplicationReference{Kind: kind}})
+			assert.EqualError(t, err, want)
+		})
+	}
+}

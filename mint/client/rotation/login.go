@@ -40,6 +40,14 @@ func (s *switcher) readLogin(ctx context.Context, i int) (*v1alpha1.Credential, 
 	return c, nil
 }
 
+// inheritEngine gives a login without an account Secret the fields from which the checks detect the engine. Both logins
+// belong to one application.
+func inheritEngine(login, partner *v1alpha1.Credential) {
+	if login.UID == "" {
+		login.Spec.Application, login.Spec.Format = partner.Spec.Application, partner.Spec.Format
+	}
+}
+
 func passwordOf(c *v1alpha1.Credential) planner.Password {
 	p := planner.Password{Credential: c.Name, Username: c.Spec.Username, UID: string(c.UID), Revision: c.Status.Password.Revision}
 	if len(c.Status.History) > 0 {

@@ -283,9 +283,12 @@ func (n *namespace) serveCredential(_ *http.Request, path string, writes bool) a
 	if verb != "" {
 		return v1alpha1.CredentialMint{Status: v1alpha1.MintStatus{Username: username, Password: passwordFor(name, a.revision), ID: id, Revision: a.revision, At: at}}
 	}
+	if a.revision == 0 { // it has no account Secret
+		return http.StatusNotFound
+	}
 	return v1alpha1.Credential{
 		TypeMeta: metav1.TypeMeta{Kind: v1alpha1.CredentialKind}, ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
-		Spec: v1alpha1.CredentialSpec{TargetSecret: a.targetSecret},
+		Spec: v1alpha1.CredentialSpec{Application: v1alpha1.ApplicationReference{Kind: "Postgres"}, Format: "scram-sha-256", TargetSecret: a.targetSecret},
 		Status: v1alpha1.CredentialStatus{
 			Password: v1alpha1.PasswordStatus{Origin: a.origin, Revision: a.revision}, Engine: &v1alpha1.EngineStatus{State: cmp.Or(n.engineState, v1alpha1.EngineApplied)},
 			History: []v1alpha1.Operation{{ID: id, Revision: a.revision, At: at}},

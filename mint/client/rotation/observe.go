@@ -45,6 +45,8 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 		seen.Logins[i] = loginOf(seen.credentials[i])
 		seen.layout.usernames = append(seen.layout.usernames, seen.Logins[i].Username)
 	}
+	inheritEngine(seen.credentials[0], seen.credentials[1])
+	inheritEngine(seen.credentials[1], seen.credentials[0])
 	switch err = s.observePods(ctx, seen); {
 	case apierrors.IsForbidden(err) && !s.run.Restarts(): // a restart must list pods to wait for the old ones
 		seen.PodsUnknown = true
