@@ -41,6 +41,15 @@ func (f Fields) Row() Row {
 	return r
 }
 
+// Clone returns the fields with a separate copy of each string, so that keeping one does not keep the decoded line.
+func (f Fields) Clone() Fields {
+	cloned := make(Fields, len(f))
+	for i, field := range f {
+		cloned[i] = Field{strings.Clone(field.Name), strings.Clone(field.Value)}
+	}
+	return cloned
+}
+
 // Get returns the value of a field, or "" if it is absent.
 func (f Fields) Get(name string) string {
 	for i := range f { // faster than a binary search, because few names have the same length

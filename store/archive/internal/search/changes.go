@@ -31,6 +31,7 @@ func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, han
 		if a.trusts != nil && !signed {
 			return nil
 		}
+		r = r.Clone() // the join holds many events
 		e, err := r.Event()
 		if err != nil {
 			return nil // not an audit event
