@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strings"
+	"regexp"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -20,6 +20,9 @@ const (
 	targetSecret = "shop-db"
 	straggler    = "nightly-report"
 )
+
+// The first check can also see a query of the running client.
+var waitsOnlyForStraggler = regexp.MustCompile(`has a connection from .*` + straggler)
 
 var switchCommand = []string{"credentials", "switch", "postgres-shop.blue", "postgres-shop.green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
 
@@ -46,7 +49,7 @@ func (s *story) rotate(ctx context.Context) error {
 	run := s.kubectl(ctx, sandbox.Jane, command...)
 	run.Stderr = writerFunc(func(text []byte) (int, error) {
 		n, err := s.out.Write(text)
-		if strings.Contains(string(text), straggler) && !connection.IsClosed() {
+		if waitsOnlyForStraggler.Match(text) && !connection.IsClosed() {
 			s.note("%s finishes and disconnects", straggler)
 			err = errors.Join(err, connection.Close(ctx))
 		}
