@@ -15,7 +15,7 @@ spec:
   securityContext: {runAsUser: 0, runAsGroup: 0, fsGroup: 0, seccompProfile: {type: RuntimeDefault}}
   containers:
     - name: replay
-      image: ghcr.io/mintlog/mintlog:0.7.0
+      image: ghcr.io/mintlog/mintlog:0.8.0
       # --cluster must be the name under which mintlog archives.
       args: [replay, --state=/var/lib/mintlog, "--victorialogs=http://victoria-logs.logs:9428", --cluster=root-cluster, --since=30d]
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

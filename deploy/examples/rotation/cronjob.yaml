@@ -61,7 +61,7 @@ spec:
           securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: switch
-              image: ghcr.io/mintlog/mintlog:0.7.0 # the image that you installed mintlog from
+              image: ghcr.io/mintlog/mintlog:0.8.0 # the image that you installed mintlog from
               command: [/kubectl-credentials]
               args:
                 - switch

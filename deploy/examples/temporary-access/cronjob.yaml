@@ -35,7 +35,7 @@ spec:
           securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: revoke
-              image: ghcr.io/mintlog/mintlog:0.7.0 # the image that you installed mintlog from
+              image: ghcr.io/mintlog/mintlog:0.8.0 # the image that you installed mintlog from
               command: [/kubectl-credentials]
               args: [revoke, postgres-orders.oncall, --yes, --if-older=8h]
               resources:
