@@ -46,6 +46,8 @@
 - {run: mintlog-audit who secret/smtp -n shop --log exposure.log -o csv, output: csv}
 - {run: mintlog-audit who secret/smtp -n shop --log exposure.log --since 2026-12-01 --strict}
 - {run: mintlog-audit who --log changes.log -o json, output: json}
+- {run: mintlog-audit who --log changes.log --cozystack-users api=olga -o json, output: json}
+- {run: mintlog-audit who --log changes.log --cozystack-users olga}
 - {run: mintlog-audit who}
 - {run: mintlog-audit exposure maria --log exposure.log -o json, output: json, key: name, varies: [notes]}
 - {run: mintlog-audit exposure --token 94aec9fb --log exposure.log -n shop -o json, output: json, key: name, varies: [notes]}
@@ -75,6 +77,7 @@
 - {run: mintlog accounts --kubeconfig absent}
 - {run: mintlog archive}
 - {run: mintlog ingest}
+- {run: MINTLOG_NODE_NAME=node-1 mintlog ingest}
 - {run: mintlog ingest webhook}
 - {run: mintlog kms}
 - {run: mintlog mint}
@@ -84,6 +87,7 @@
 - {run: mintlog stream-keys}
 - {run: mintlog stream-server}
 - {run: mintlog replay}
+- {run: mintlog replay --log absent.log}
 
 # The archive.
 - {run: mintlog who $SINCE -o json, output: json}
@@ -127,6 +131,7 @@
   output: csv
 - {run: kubectl-credentials list --older-than 1s --exit-code, as: jane}
 - {run: kubectl-credentials list --older-than 36500d --by nobody --exit-code, as: jane}
+- {run: kubectl-credentials list -A --older-than 36500d --by nobody --strict}
 
 # The namespace that is enrolled by name, and exposure with the Credential view.
 - {run: kubectl-credentials list -n shop -o json, output: json, varies: [resourceVersion]}

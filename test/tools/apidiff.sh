@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.."
 if [ $# -gt 0 ]; then
   mapfile -t directories < <(git ls-tree --name-only "$1" cmd deploy/nats ingest internal mint projector store)
   exec git archive -9 --output "test/tools/apidiff/${2:?a version is required}.tar.gz" "$1" go.mod go.sum "${directories[@]}" \
-    ':!*_test.go' ':!*/testdata/*' ':!*.js' ':!*.LICENSE' ':!cmd/mintlog' ':!cmd/mintlog-audit' ':!cmd/kubectl-credentials' ':!cmd/fluentbit'
+    ':!*_test.go' ':!*/internal/*test/*' ':!*/testdata/*' ':!*.js' ':!*.LICENSE' ':!cmd/mintlog' ':!cmd/mintlog-audit' ':!cmd/kubectl-credentials' ':!cmd/fluentbit'
 fi
 
 apidiff=$(go -C test/tools/apidiff tool -n apidiff)

@@ -22,7 +22,7 @@ func TestRecordGoAPI(t *testing.T) {
 	version, commit, ok := strings.Cut(*release, "=")
 	require.True(t, ok, "-release is required")
 	source := t.TempDir()
-	extract := exec.CommandContext(t.Context(), "bash", "-o", "pipefail", "-c", `git archive "$0" -- . ':!test' ':!deploy/examples' | tar -xC "$1"`, commit, source)
+	extract := exec.CommandContext(t.Context(), "bash", "-o", "pipefail", "-c", `git archive "$0" -- . ':!test' ':!deploy/examples' ':!*/internal/*test/*' | tar -xC "$1"`, commit, source)
 	extract.Dir = repository
 	printed, err := extract.CombinedOutput()
 	require.NoError(t, err, "%s", printed)

@@ -16,7 +16,7 @@ import (
 // A Release is a published version.
 type Release struct{ Version, Commit string }
 
-var published = []Release{{"0.4.0", "bec6010"}, {"0.5.0", "c2f4b0c"}, {"0.6.0", "818479cc"}}
+var published = []Release{{"0.4.0", "bec6010"}, {"0.5.0", "c2f4b0c"}, {"0.6.0", "818479cc"}, {"0.7.0", "dc76ef42"}}
 
 // Since returns a release and all later ones.
 func Since(version string) []Release {
@@ -27,6 +27,9 @@ func Since(version string) []Release {
 	}
 	panic("there is no release " + version)
 }
+
+// Latest returns the newest release.
+func Latest() Release { return published[len(published)-1] }
 
 // Program returns the path of one of the release's programs. It is taken from $MINTLOG_RELEASES/VERSION/bin, or else built
 // from the git history. That build uses the current dependencies, because older ones would take minutes to compile.

@@ -25,6 +25,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 		{"0.4.0", " --values values.yaml", (*installation).declareAccountSet},
 		{"0.5.0", " --values values.yaml", (*installation).declareAccountSet},
 		{"0.6.0", " --values values.yaml", (*installation).declareAccountSet},
+		{"0.7.0", " --values values.yaml", (*installation).declareAccountSet},
 	} {
 		for _, helm := range []string{"helm3", "helm"} {
 			t.Run(release.version+"-"+helm, func(t *testing.T) {

@@ -74,7 +74,7 @@ metadata: {name: unserved}
 spec: {kind: Unknown, users: {app: {}}}`
 )
 
-// TestCommandsNeedNoNewPermission runs each command, of 0.6.0 and of today, as a user who has only the rules of its case.
+// TestCommandsNeedNoNewPermission runs each command, of today and of each release since 0.6.0, as a user who has only the rules of its case.
 func TestCommandsNeedNoNewPermission(t *testing.T) {
 	need.Tools(t)
 	s := sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true})
@@ -89,9 +89,12 @@ func TestCommandsNeedNoNewPermission(t *testing.T) {
 		_, err := s.Output(t.Context(), sandbox.ClusterAdmin, "mintlog", "gaps")
 		return err
 	})
-	released := map[string]string{}
+	versions := map[string][]string{} // the paths of each program
 	for _, program := range []string{"mintlog", "kubectl-credentials"} {
-		released[program] = release.Since("0.6.0")[0].Program(t, program)
+		for _, r := range release.Since("0.6.0") {
+			versions[program] = append(versions[program], r.Program(t, program))
+		}
+		versions[program] = append(versions[program], need.Program(t, program))
 	}
 
 	for name, c := range permissionCases {
@@ -101,7 +104,7 @@ func TestCommandsNeedNoNewPermission(t *testing.T) {
 			role := strings.ReplaceAll(fmt.Sprintf(roleOfUser, user, strings.Join(c.rules, ", ")), "\t", " ")
 			require.NoError(t, s.ApplyManifest(t.Context(), "", []byte(role)))
 			words := strings.Fields(c.command)
-			for _, program := range []string{released[words[0]], need.Program(t, words[0])} {
+			for _, program := range versions[words[0]] {
 				command := s.Command(t.Context(), user, words[0], words[1:]...)
 				command.Path, command.Env = program, append(command.Env, "MINTLOG_VICTORIALOGS=")
 				output, _ := command.CombinedOutput() // no pod runs, so most of them fail after they have read the installation

@@ -68,7 +68,7 @@ func newArgoSite(t *testing.T) *argoSite {
 	t.Helper()
 	need.SystemProgram(t, "redis-server", "redis-server")
 	need.Command(t, "make test-cluster installs Argo CD, if micromamba is in PATH", "../../../../bin/argocd", "version", "--client")
-	s := &argoSite{Node: node.Start(t), previous: release.Since("0.6.0")[0], active: "blue"}
+	s := &argoSite{Node: node.Start(t), previous: release.Latest(), active: "blue"}
 	s.Run(t, "bash test/suites/cluster/rotation/testdata/argocd.sh /var/log")
 	installOperator(t, s.Node)
 	s.ImportVictoriaLogs(t)
