@@ -46,9 +46,8 @@ test-race: servers ## run the race detector on store, ingest, projector and mint
 	CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory \
 		./store/... ./ingest/... ./projector/... ./mint/informers
 
-test-cluster: ## test the chart in real pods on isolated clusters of one to four nodes (needs root)
-	@./test/tools/build.sh cluster
-	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 120m -p 1 -v -tags cluster ./test/suites/cluster/...
+test-cluster: ## test the chart in real pods; TEST=NAME runs one test (needs root)
+	@./test/tools/cluster.sh run '$(TEST)' $(ARGS)
 
 test-engines: tools ## test every definition against its engine, including MongoDB, RabbitMQ and OpenSearch (needs micromamba)
 	MINTLOG_SUITE=all go test -vet=off -count=1 -timeout 30m -v -run '^TestConformance$$' ./test/suites/engines -slow-engines

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh demo|test|sandbox|all|cluster: puts mintlog and the programs that a make target runs into bin/. Each level includes
+# build.sh demo|test|sandbox|all|pods|cluster: puts mintlog and the programs that a make target runs into bin/. Each level includes
 # the ones before it. Prebuilt programs are used where prebuilt.sh finds them; the rest is built from Go modules, once per
 # version, into bin/cache/. Run it through make, which sets the compiler flags that all builds share.
 set -euo pipefail
@@ -97,8 +97,8 @@ case $level in
   demo) programs=(./cmd/mintlog ./cmd/kubectl-credentials ./test/demo) ;;
   test) ;;
   sandbox | all) kubernetes+=(kube-controller-manager) ;;
-  cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
-  *) echo "usage: $0 demo|test|sandbox|all|cluster" >&2; exit 2 ;;
+  pods | cluster) kubernetes+=(kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm) ;;
+  *) echo "usage: $0 demo|test|sandbox|all|pods|cluster" >&2; exit 2 ;;
 esac
 
 need_storage() {
@@ -124,7 +124,7 @@ wait $prebuilt
 servers=()
 for name in "${kubernetes[@]}"; do
   if [ -x "bin/$name" ]; then continue; fi
-  if [ "$level" = cluster ]; then
+  if [ "$level" = pods ] || [ "$level" = cluster ]; then
     echo "$name is missing: put the Kubernetes server and node binaries (1.$oldest_kubernetes or later) in PATH, or install micromamba" >&2
     exit 1
   fi
@@ -135,14 +135,16 @@ wait $storage
 if [ "$level" = demo ]; then exit; fi
 
 need ../.. github.com/nats-io/nats-server/v2 # the version that mintlog embeds
+link_helm helm 4 || need helm tool
 if [ "$level" = test ] || [ "$level" = sandbox ]; then exit; fi
 
-link_helm helm 4 || need helm tool
 link_helm helm3 3 || need helm3 tool
 need flux tool
 need prometheus tool
-if [ "$level" = cluster ]; then
-  need cloudnative-pg tool
-  link_conda argocd argocd argocd-cli 3.4 || echo "Argo CD is missing, and its test will fail: install micromamba" >&2
-  compile cert-manager test/tools/cert-manager "$root/bin/" -s .
-fi
+if [ "$level" = all ]; then exit; fi
+
+need cloudnative-pg tool
+if [ "$level" = pods ]; then exit; fi
+
+link_conda argocd argocd argocd-cli 3.4 || echo "Argo CD is missing, and its test will fail: install micromamba" >&2
+compile cert-manager test/tools/cert-manager "$root/bin/" -s .

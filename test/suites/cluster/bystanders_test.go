@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/suites/cluster/node"
 )
 
@@ -26,6 +27,7 @@ import (
 // function stops the client, and requires that no login has failed.
 func (i *installation) startDatabaseClient(t *testing.T) (finish func(*testing.T)) {
 	t.Helper()
+	postgres.Need(t)
 	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin")
 	require.NoError(t, err)
 	require.NotEmpty(t, programs, "this test requires the Debian package postgresql")

@@ -27,11 +27,15 @@ fi
 
 mount -t sysfs sys /sys
 mount -o remount,bind,ro /sys
-mount -t tmpfs cgroups /sys/fs/cgroup
-for controller in $CONTROLLERS; do
-  mkdir "/sys/fs/cgroup/$controller"
-  mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
-done
+if [ "$CGROUP_VERSION" = 2 ]; then
+  mount -t cgroup2 cgroup2 /sys/fs/cgroup
+else
+  mount -t tmpfs cgroups /sys/fs/cgroup
+  for controller in $CONTROLLERS; do
+    mkdir "/sys/fs/cgroup/$controller"
+    mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
+  done
+fi
 
 # Global sysctls are read-only. kubelet would set six of them; it finds the values it wants in plain files instead.
 for directory in /proc/sys/{vm,kernel,fs}; do

@@ -1,7 +1,7 @@
 //go:build cluster
 
 // Package node runs a Kubernetes cluster of one or several nodes with containerd, kubelet and kube-proxy for a test. Each
-// node has its own namespaces and cgroups, has no route out, and changes no global sysctl. It requires root and cgroup v1.
+// node has its own namespaces and cgroups, has no route out, and changes no global sysctl. It requires root, and cgroup v1 or v2.
 package node
 
 import (
@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
@@ -59,16 +60,14 @@ func newNode(t testing.TB, name string) *Node {
 	t.Helper()
 	root, err := process.Root()
 	require.NoError(t, err)
-	if missing := missingRequirements(root); len(missing) > 0 {
-		t.Fatalf("the cluster tests require:\n  %s", strings.Join(missing, "\n  "))
-	}
+	declareNeeds(t, root)
 	directory, err := process.NewDirectory("mintlog-node-")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, directory.Remove()) })
 
 	n := &Node{Name: name, Root: root, Home: filepath.Join(directory.Path, "home"), state: directory.Path}
 	n.Env = []string{
-		"PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH"), "HOME=" + n.Home, "LANG=C.UTF-8", "STATE=" + n.state,
+		"PATH=" + filepath.Join(root, "bin") + ":" + os.Getenv("PATH") + ":/usr/sbin", "HOME=" + n.Home, "LANG=C.UTF-8", "STATE=" + n.state,
 		"KUBECONFIG=/etc/kubernetes/admin.conf", "CONTAINERD_NAMESPACE=k8s.io", "CONTAINERD_ADDRESS=" + filepath.Join(n.state, "containerd.sock"),
 	}
 	require.NoError(t, os.Mkdir(filepath.Join(n.state, "log"), 0o755))
@@ -203,26 +202,17 @@ func (n *Node) StartSecondAPIServer(t testing.TB, auditLog string) string {
 	return url
 }
 
-func missingRequirements(root string) []string {
-	var missing []string
-	if os.Geteuid() != 0 {
-		missing = append(missing, "root privileges")
-	}
-	if groups, _ := os.ReadFile("/proc/self/cgroup"); !strings.Contains(string(groups), ":cpu:") {
-		missing = append(missing, "cgroup v1, with one hierarchy per controller")
-	}
-	for _, p := range [][2]string{
+func declareNeeds(t testing.TB, root string) {
+	t.Helper()
+	output, err := exec.Command("bash", filepath.Join(root, "test/suites/cluster/node/check-host.sh")).CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	for _, p := range []struct{ program, debianPackage string }{
 		{"containerd", "containerd"}, {"runc", "runc"}, {"/usr/lib/cni/bridge", "containernetworking-plugins"}, {"iptables", "iptables"},
 		{"dnsmasq", "dnsmasq-base"}, {"ip", "iproute2"}, {"nsenter", "util-linux"}, {"pgrep", "procps"}, {"openssl", "openssl"},
 	} {
-		if _, err := exec.LookPath(p[0]); err != nil {
-			missing = append(missing, fmt.Sprintf("%s (Debian package %s)", p[0], p[1]))
-		}
+		need.SystemProgram(t, p.debianPackage, p.program)
 	}
 	for _, name := range strings.Fields("etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy kubeadm kubectl helm helm3") {
-		if _, err := os.Stat(filepath.Join(root, "bin", name)); err != nil {
-			missing = append(missing, "bin/"+name+" (make test-cluster)")
-		}
+		require.FileExists(t, filepath.Join(root, "bin", name), "make test-cluster provides it")
 	}
-	return missing
 }

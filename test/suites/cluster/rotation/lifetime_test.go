@@ -3,7 +3,9 @@
 package rotation
 
 import (
+	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -12,6 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/debian"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/suites/cluster/node"
 )
 
@@ -245,8 +249,13 @@ func TestLifeOfAnAdoptedDatabase(t *testing.T) {
 func importJDBCWriter(t *testing.T, n *node.Node) {
 	t.Helper()
 	const jdk, driver = "/usr/lib/jvm/default-java/bin/", "/usr/share/java/postgresql.jar"
-	require.FileExists(t, jdk+"jlink", "this test requires the Debian package default-jdk-headless")
-	require.FileExists(t, driver, "this test requires the Debian package libpostgresql-jdbc-java")
+	need.SystemProgram(t, "default-jdk-headless", jdk+"jlink")
+	need.SystemPackage(t, func(ctx context.Context) error {
+		return debian.Need(ctx, os.Stderr, "libpostgresql-jdbc-java", func() bool {
+			_, err := os.Stat(driver)
+			return err == nil
+		})
+	})
 	work := t.TempDir()
 	for _, command := range [][]string{
 		{"javac", "-d", work, "testdata/Writer.java"},

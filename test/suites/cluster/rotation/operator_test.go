@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/suites/cluster/node"
 )
 
@@ -28,6 +29,7 @@ func runGo(t *testing.T, n *node.Node, arguments ...string) string {
 // importPostgreSQL assembles an image for CloudNativePG from Debian's PostgreSQL and returns its name.
 func importPostgreSQL(t *testing.T, n *node.Node) string {
 	t.Helper()
+	postgres.Need(t)
 	servers, err := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	require.NoError(t, err)
 	require.NotEmpty(t, servers, "this test requires the Debian package postgresql")

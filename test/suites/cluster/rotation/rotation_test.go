@@ -5,9 +5,7 @@ package rotation
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,8 +17,7 @@ import (
 )
 
 const (
-	switches = 10
-	results  = "/var/lib/rotation-results"
+	results = "/var/lib/rotation-results"
 
 	deployment = `
 apiVersion: apps/v1
@@ -49,10 +46,25 @@ spec:
 	psql      = `. ~/login; psql -XAtw -h "$(kubectl -n shop get service orders-rw -o jsonpath='{.spec.clusterIP}')" -d orders -c `
 )
 
+// TestRotationUnderAClient is the test in pods that .ci/run includes. Two switches take each login out of use once.
+func TestRotationUnderAClient(t *testing.T) {
+	n := node.Start(t)
+	followGuide(t, n)
+	rotateUnderClient(t, n, 2)
+}
+
 func TestScheduledSwitchesCauseNoFailedLogin(t *testing.T) {
 	n := node.Start(t)
 	followGuide(t, n)
 	checkNamedAccess(t, n)
+	rotateUnderClient(t, n, 10)
+	t.Run("StatefulSet and DaemonSet", func(t *testing.T) { switchOtherWorkloads(t, n) })
+}
+
+// rotateUnderClient runs the example CronJob, and then stops the client. Each switch must end the old password, fail no
+// login, and be attributed to the Job.
+func rotateUnderClient(t *testing.T, n *node.Node, switches int) {
+	t.Helper()
 	require.Contains(t, runJob(t, n, "not-due"), "Nothing to do")
 
 	n.Run(t, "sed 's/--if-older=30d/--if-older=1s/' deploy/examples/rotation/cronjob.yaml | kubectl apply -n shop -f -")
@@ -75,10 +87,9 @@ func TestScheduledSwitchesCauseNoFailedLogin(t *testing.T) {
 
 	for _, name := range []string{"orders.blue", "orders.green"} { // each switch mints one and revokes the other
 		n.Run(t, "kubectl credentials -n shop wait --for attributed "+name)
-		users := n.Run(t, "kubectl -n shop get credential -o jsonpath='{.status.history[*].by} {.status.findings}' "+name)
+		users := n.Run(t, fmt.Sprintf("kubectl -n shop get credential %s -o jsonpath='{.status.history[:%d].by} {.status.findings}'", name, switches))
 		assert.Equal(t, strings.Repeat("system:serviceaccount:shop:orders-rotation ", switches), users+" ")
 	}
-	t.Run("StatefulSet and DaemonSet", func(t *testing.T) { switchOtherWorkloads(t, n) })
 }
 
 // checkNamedAccess requires that mintlog can read the account Secrets and none of the application's.
@@ -114,11 +125,10 @@ func switchOtherWorkloads(t *testing.T, n *node.Node) {
 // followGuide installs the prerequisites and runs the commands in docs/guides/rotate-on-a-schedule.md.
 func followGuide(t *testing.T, n *node.Node) {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(n.Root, "docs", "guides", "rotate-on-a-schedule.md"))
-	require.NoError(t, err)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	require.Len(t, blocks, 4)
-	createDatabase, firstSwitch, schedule, manualSwitch := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
+	createDatabase := scheduleGuide.block(t, "sh", "rotation/database.yaml")
+	firstSwitch := scheduleGuide.block(t, "sh", "credentials switch")
+	schedule := scheduleGuide.block(t, "sh", "rotation/cronjob.yaml")
+	manualSwitch := scheduleGuide.block(t, "sh", "--if-older")
 
 	install(t, n)
 	n.Run(t, createDatabase)
