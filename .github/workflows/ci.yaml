@@ -6,7 +6,12 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
+  stage:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, test, extended, race, demo]
     runs-on: ubuntu-latest
     # .ci/run has the tests install the Debian packages that they need, which requires root.
     container:
@@ -18,20 +23,12 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # the differential tests build earlier releases
-      - uses: actions/cache@v4
+      - uses: ./.github/actions/tools
         with:
-          path: |
-            /go/pkg/mod
-            ~/.cache/go-build
-            bin/cache
-          key: go-${{ hashFiles('**/go.sum') }}
-          restore-keys: go-
-      # MySQL and Valkey come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
-          generate-run-shell: false
-          post-cleanup: none
+          cache: ${{ matrix.stage }}
       - run: git config --global --add safe.directory "$PWD"
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.stage }}
+  pods:
+    uses: ./.github/workflows/pods.yaml
+    with:
+      test: RotationUnderAClient

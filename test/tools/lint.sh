@@ -20,7 +20,7 @@ CGO_ENABLED=1 check cmd/fluentbit "$staticcheck" ./...
 check . test/tools/apidiff.sh
 check . "$(tool typescript tsgo)" --project mint/page
 check . "$(tool actionlint actionlint)" .github/workflows/*.yaml
-check . find test -name '*.sh' -exec shellcheck --external-sources --severity=warning {} +
+check . find .ci/run test '(' -name '*.sh' -o -path .ci/run ')' -exec shellcheck --external-sources --severity=warning {} +
 
 unformatted=$(gofmt -l cmd deploy ingest internal mint projector store test) || status=1
 if [ -n "$unformatted" ]; then
