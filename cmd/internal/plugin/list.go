@@ -141,7 +141,7 @@ func (l *listing) run(ctx context.Context, c *client, t terminal) error {
 		unchecked = c.warnOfUnlistedLogins(ctx, t, pages, selector)
 	}
 	isSearch := l.olderThan.text != "" || l.by != ""
-	omitsCozystack := err == nil && l.all && isSearch && c.warnOfCozystack(ctx, t)
+	omitsCozystack := err == nil && l.all && isSearch && !c.excludesCozystack(ctx, l.selector) && c.warnOfCozystack(ctx, t)
 	var listed []*v1alpha1.Credential
 	if err == nil && (l.selection != selection{} || l.exitCode || l.output == "csv") {
 		pages, listed, err = l.apply(t, pages, accept == acceptTable)
