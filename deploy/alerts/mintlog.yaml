@@ -156,11 +156,14 @@ groups:
           description: '{{ $value | humanize1024 }}B is unread, and the last line read is more than five minutes old. Unread events are lost when kube-apiserver deletes the rotated file.'
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogingestlag
       - alert: MintlogAuditLogMissing
-        expr: max by (cluster, instance, source) (mintlog_ingest_missing) == 1
+        # A file that exists but has never been readable has no lag, so MintlogIngestLag does not notice it.
+        expr: >-
+          max by (cluster, instance, source) (mintlog_ingest_missing) == 1
+          or max by (cluster, instance, source) (increase(mintlog_ingest_read_failures_total[5m]) > 0 and mintlog_ingest_read_bytes_total == 0)
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
-          summary: Audit log {{ $labels.source }} does not exist on {{ $labels.instance }}
+          summary: Audit log {{ $labels.source }} is missing or unreadable on {{ $labels.instance }}
           description: Operations through this kube-apiserver are not attributed, or will not be after ingest restarts.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogauditlogmissing
       - alert: MintlogWebhookSilent

@@ -137,6 +137,7 @@ func (d *Doctor) checks() []check {
 		{name: "api", look: d.checkAPI},
 		{name: "serving-certificate", needs: []right{getAPIService}, look: d.checkCertificate},
 		{name: "clocks", look: d.checkClocks},
+		{name: "audit-log", look: d.checkAuditLog},
 		{name: "log-format", look: d.checkLogFormat},
 		{name: "webhook-clients", look: d.checkWebhookClients},
 		{name: "rotations", look: d.checkRotations},
