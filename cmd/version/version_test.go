@@ -31,6 +31,7 @@ func TestGeneratedVersionNumbers(t *testing.T) {
 		reference.Check(t, path, numbered.ReplaceAllString(string(text), "${1}"+strings.TrimPrefix(Number(), "v")))
 	}
 	stamp("deploy/chart/mintlog/Chart.yaml", `^version: "?|^appVersion: "?`)
+	stamp("deploy/chart/mintlog/values.yaml", `^defaultsVersion: `)
 	for _, root := range []string{"README.md", "docs", "deploy/examples"} {
 		require.NoError(t, fs.WalkDir(os.DirFS("../.."), root, func(path string, _ fs.DirEntry, err error) error {
 			if slices.Contains([]string{".md", ".yaml"}, filepath.Ext(path)) {

@@ -309,6 +309,8 @@ ingest:
     format: plain
     # User ID that owns the log, which has mode 0600: 0 with kubeadm, 65534 on Talos.
     runAsUser: 0
+    # SELinux options of the pods that read the log, such as `{type: spc_t}` on nodes that enforce SELinux.
+    seLinuxOptions: {}
     # In mode `parts`, a directory on the node for the checkpoint, owned by `runAsUser`. If empty, each new pod rereads the
     # node's log files; duplicates are ignored.
     stateDirectory: /var/lib/mintlog
@@ -456,3 +458,5 @@ extraVolumes: []
 extraVolumeMounts: []
 # Log level.
 logLevel: info
+# Do not set this. It names the release that these defaults come from, so that `helm upgrade --reuse-values` adds those of newer values.
+defaultsVersion: 0.8.0

@@ -6,4 +6,7 @@ cozystack: {audit: true}
 crds: {applicationDefinitions: false, helmReleases: false} # Cozystack provides them
 tenantRoles: {enabled: false} # tenants keep using Cozystack's API
 ingest:
-  files: {runAsUser: 65534} # the owner of the audit log on Talos
+  files: # for Talos
+    auditLog: /var/log/audit/kube/kube-apiserver.log
+    runAsUser: 65534 # the owner of that file
+    stateDirectory: "" # the kubelet would create a directory that only root can write

@@ -46,6 +46,11 @@ dnsPolicy: ClusterFirstWithHostNet
 {{- end }}
 securityContext:
   {{- include "mintlog.podSecurity" . | nindent 2 }}
+  {{- if and (has .part (list "ingest" "all")) (eq .root.Values.ingest.source "files") }}
+  {{- with .root.Values.ingest.files.seLinuxOptions }}
+  seLinuxOptions: {{ toJson . }}
+  {{- end }}
+  {{- end }}
 {{- with .root.Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
@@ -275,10 +280,17 @@ spec:
 {{- $users | uniq | join "," }}
 {{- end -}}
 
+{{/* Not empty if image.tag pins a release that lacks --cozystack-users. A digest overrides the tag, and names no release. */}}
+{{- define "mintlog.imagePredatesCozystack" -}}
+{{- if and (not .Values.image.digest) (regexMatch `^v?0\.[1-6]\.0(@|$)` (toString .Values.image.tag)) }}true{{ end }}
+{{- end -}}
+
 {{/* The archiver's argument with Cozystack's usernames, or nothing. */}}
 {{- define "mintlog.cozystackArguments" -}}
 {{- $audit := toString .Values.cozystack.audit }}
-{{- if eq $audit "auto" }}{{ $audit = toString (.Capabilities.APIVersions.Has "core.cozystack.io/v1alpha1") }}{{ end }}
+{{- if eq $audit "auto" }}
+{{- $audit = toString (and (.Capabilities.APIVersions.Has "core.cozystack.io/v1alpha1") (not (include "mintlog.imagePredatesCozystack" .))) }}
+{{- end }}
 {{- if eq $audit "true" }}
 {{- $pairs := list }}
 {{- range $role, $user := .Values.cozystack.users }}{{ $pairs = append $pairs (printf "%s=%s" $role $user) }}{{ end -}}

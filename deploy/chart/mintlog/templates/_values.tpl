@@ -6,13 +6,10 @@
 {{- fail (printf "the chart is incomplete: files/%s.yaml is missing or empty" .) }}
 {{- end }}
 {{- end }}
-{{- /* "helm upgrade --reuse-values" supplies the previous chart's defaults instead of this chart's. */}}
+{{- /* "helm upgrade --reuse-values" supplies the previous chart's defaults instead of this chart's, and so its defaultsVersion. */}}
 {{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml }}
-{{- if not (and (hasKey $values "shape") (hasKey $values "mode") (hasKey $values "extraVolumeMounts") (hasKey $values "hostNetwork") (hasKey $values "cozystack")) }}
+{{- if ne (toString $values.defaultsVersion) $defaults.defaultsVersion }}
 {{- include "mintlog.addDefaults" (dict "values" $values "defaults" $defaults) }}
-{{- end }}
-{{- if not (and (hasKey $values.stream "servers") (hasKey $values.stream "moving") (hasKey $values.stream "drain")) }}
-{{- include "mintlog.addDefaults" (dict "values" $values.stream "defaults" $defaults.stream) }}
 {{- end }}
 {{- $_ := set $values "mode" (coalesce $values.mode $values.shape (empty $values.stream.url | ternary "all" "parts")) }}
 {{- if and $values.victorialogs.bearerTokenSecret $values.victorialogs.basicAuthSecret }}
