@@ -14,13 +14,14 @@ case ${1:-} in
     export MINTLOG_SUITE=main MINTLOG_DEFERRED=$deferred MINTLOG_NO_CONTROLLER_MANAGER=1
     echo "running the tests: the first result takes several minutes"
     # These take longest or mostly wait for timeouts, so they start first and overlap with the rest. go test runs a repeated package once.
-    run -p 4 <<<"./test/compat ./mint/controller ./store/stream ./test/suites/e2e ./projector/verify ./store/archive/... ./..."
+    run -p 4 <<<"./test/compat ./mint/controller ./store/stream ./test/suites/e2e ./projector/verify ./store/archive/... ./..." |
+      test/tools/mark-deferred.sh "$deferred"
     echo "bin/deferred-tests lists the $(sort -u "$deferred" | wc -l) packages and tests that are left to \"make test-all\""
     ;;
   extended)
     export MINTLOG_SUITE=all
     whole=$(awk -F '\t' '$2 == "" {print $1}' "$deferred" | sort -u)
-    mixed=$(awk -F '\t' '$2 != "" {print $1}' "$deferred" | sort -u)
+    mixed=$(awk -F '\t' '$2 != "" {print $1}' "$deferred" | sort -ur) # test/suites takes longest, so it starts first
     names=$(awk -F '\t' '$2 != "" {print $2}' "$deferred" | sort -u | paste -sd '|')
     command -v fluent-bit >/dev/null ||
       echo "NOT RUN: no fluent-bit in PATH, so test/suites/shippers checks only Fluent Bit's configuration and record shapes"

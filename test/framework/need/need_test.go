@@ -24,7 +24,8 @@ var declarations = map[string]func(T){
 	"tools":           Tools,
 	"mounts":          Mounts,
 	"server":          func(t T) { Program(t, "etcd") },
-	"tool":            func(t T) { Program(t, "helm") },
+	"main tool":       func(t T) { Program(t, "helm") },
+	"tool":            func(t T) { Program(t, "helm3") },
 	"own":             func(t T) { Program(t, "mintlog") },
 	"package":         func(t T) { SystemProgram(t, "absent-package", "absent-program") },
 	"present package": func(t T) { SystemProgram(t, "dash", "/bin/sh") },
@@ -34,7 +35,7 @@ var declarations = map[string]func(T){
 
 func TestMain(m *testing.M) {
 	if os.Getenv(declarationVariable) == "whole package" {
-		Program(Package, "helm")
+		Program(Package, "helm3")
 	}
 	m.Run()
 }
@@ -83,6 +84,7 @@ func TestDeclarations(t *testing.T) {
 		{"server", "short", "SKIP", "-short", false},
 		{"server", "plain", "SKIP", "make servers", false},
 		{"server", "main", "FAIL", "make servers", false},
+		{"main tool", "main", "FAIL", "make servers", false},
 		{"tool", "plain", "SKIP", "make tools", false},
 		{"tool", "main", "SKIP", "make test-all", true},
 		{"tool", "all", "FAIL", "make tools", false},
@@ -130,7 +132,7 @@ func TestPackage(t *testing.T) {
 
 func TestTools(t *testing.T) {
 	c := checkout(t.TempDir())
-	for _, name := range slices.Concat(extendedTools, servers, ownPrograms) {
+	for _, name := range slices.Concat(extendedTools, mainTools, servers, ownPrograms) {
 		output, err := c.declare(t, "tools", "all")
 		assert.Error(t, err)
 		assert.Contains(t, output, "bin/"+name+" is missing")

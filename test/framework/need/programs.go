@@ -20,7 +20,8 @@ import (
 var (
 	ownPrograms   = []string{"mintlog", "mintlog-audit", "kubectl-credentials"}
 	servers       = []string{"etcd", "kube-apiserver", "kubectl", "victoria-logs", "nats-server"}
-	extendedTools = []string{"kube-controller-manager", "etcdutl", "helm", "helm3", "helm-controller", "promtool"}
+	mainTools     = []string{"helm"}
+	extendedTools = []string{"kube-controller-manager", "etcdutl", "helm3", "helm-controller", "promtool"}
 )
 
 // These are read before a test can change the working directory or the environment.
@@ -40,7 +41,7 @@ func Sandbox(t T) {
 // Tools declares everything that "make tools" provides. It implies Extended.
 func Tools(t T) {
 	t.Helper()
-	for _, name := range extendedTools {
+	for _, name := range slices.Concat(extendedTools, mainTools) {
 		Program(t, name)
 	}
 	Sandbox(t)
@@ -63,7 +64,7 @@ func Program(t T, name string) string {
 		if err := buildOwnPrograms(); err != nil {
 			t.Fatal(err)
 		}
-	case !slices.Contains(servers, name):
+	case !slices.Contains(slices.Concat(servers, mainTools), name):
 		Extended(t)
 		provider = "make tools"
 	}

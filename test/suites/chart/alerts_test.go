@@ -23,7 +23,7 @@ func TestTheAlertRulesAreThoseOfTheFolderButForTheAgeOfPasswords(t *testing.T) {
 	require.NoError(t, yaml.Unmarshal(rendered, &resource))
 	assert.Equal(t, "PrometheusRule", resource.Kind)
 	assert.Equal(t, "platform", resource.Metadata.Labels["team"])
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "alerts", "mintlog.yaml"))
+	text, err := os.ReadFile(filepath.Join(root, "deploy", "alerts", "mintlog.yaml"))
 	require.NoError(t, err)
 	require.Equal(t, 1, strings.Count(string(text), "> 31536000"), "what the chart puts another age in the place of")
 	var want any

@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "write generated files anew")
 // manifest is a file of deploy/ that holds one document.
 func manifest(t *testing.T, names ...string) map[string]any {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(append([]string{cluster.Root(), "deploy"}, names...)...))
+	text, err := os.ReadFile(filepath.Join(append([]string{root, "deploy"}, names...)...))
 	require.NoError(t, err)
 	var o map[string]any
 	require.NoError(t, yaml.UnmarshalStrict(text, &o))
@@ -44,7 +44,7 @@ func TestTalosPatchesKeepAuditingEveryRequest(t *testing.T) {
 }
 
 func TestKubeAPIServerHasTheFlagsThatWeTellItTo(t *testing.T) {
-	help, err := run(t, "kube-apiserver", "--help")
+	help, err := runOffline(t, "kube-apiserver", "--help")
 	require.NoError(t, err)
 	var flags []string
 	for _, file := range []string{"kube-apiserver-file.yaml", "kube-apiserver-webhook.yaml"} {
@@ -63,6 +63,7 @@ func TestKubeAPIServerHasTheFlagsThatWeTellItTo(t *testing.T) {
 
 // The patch adds spec.credentials to the ApplicationDefinition CRD that Cozystack brings.
 func TestThePatchGivesCozystacksDefinitionTheBlock(t *testing.T) {
+	useCluster(t)
 	crd := manifest(t, "crds", "applicationdefinitions.yaml")
 	version := nested(t, crd, "spec", "versions").([]any)[0].(map[string]any)
 	properties := nested(t, version, "schema", "openAPIV3Schema", "properties", "spec", "properties").(map[string]any)
@@ -71,7 +72,7 @@ func TestThePatchGivesCozystacksDefinitionTheBlock(t *testing.T) {
 		{"op": "add", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/credentials", "value": properties["credentials"]},
 	}, "", "  ")
 	require.NoError(t, err)
-	file := filepath.Join(cluster.Root(), "deploy", "crds", "applicationdefinitions.patch.json")
+	file := filepath.Join(root, "deploy", "crds", "applicationdefinitions.patch.json")
 	if *update {
 		require.NoError(t, os.WriteFile(file, append(patch, '\n'), 0o600))
 	}
@@ -108,9 +109,9 @@ func withVersion(t *testing.T, name string, object []byte) string {
 }
 
 func TestASandboxWithoutHelmLaysThePoliciesThatTheChartRenders(t *testing.T) {
-	rendered, err := cluster.RenderChart(t.Context(), sandbox.PolicyArguments...)
+	rendered, err := tryRender(t, sandbox.PolicyArguments...)
 	require.NoError(t, err)
-	file := filepath.Join(cluster.Root(), sandbox.Policies)
+	file := filepath.Join(root, sandbox.Policies)
 	if *update {
 		require.NoError(t, os.WriteFile(file, rendered, 0o644))
 	}

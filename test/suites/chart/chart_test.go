@@ -2,7 +2,9 @@ package chart
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,9 +19,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/test/framework/need"
+	"github.com/mintlog/mintlog/test/framework/sandbox"
 )
 
-func chartFolder() string { return filepath.Join(cluster.Root(), "deploy", "chart", "mintlog") }
+func chartFolder() string { return filepath.Join(root, "deploy", "chart", "mintlog") }
 
 // shapes are the values files in ci/, by their name without -values.yaml.
 func shapes(t *testing.T) map[string]string {
@@ -36,9 +40,41 @@ func shapes(t *testing.T) map[string]string {
 
 func render(t *testing.T, arguments ...string) []byte {
 	t.Helper()
-	text, err := cluster.RenderChart(t.Context(), arguments...)
+	text, err := tryRender(t, arguments...)
 	require.NoError(t, err)
 	return text
+}
+
+// tryRender returns the rendered chart, or Helm's complaint.
+func tryRender(t *testing.T, arguments ...string) ([]byte, error) {
+	t.Helper()
+	return renderWith(t, "helm", chartFolder(), arguments...)
+}
+
+func renderWith(t *testing.T, helm, chart string, arguments ...string) ([]byte, error) {
+	t.Helper()
+	var stderr strings.Builder
+	command := offlineCommand(t, helm, append([]string{"template", "mintlog", chart, "--namespace", sandbox.Namespace}, arguments...)...)
+	command.Stderr = &stderr
+	text, err := command.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %s", command, err, &stderr)
+	}
+	return text, nil
+}
+
+// offlineCommand prepares a program of bin/ that knows no cluster.
+func offlineCommand(t *testing.T, name string, arguments ...string) *exec.Cmd {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), need.Program(t, name), arguments...)
+	command.Dir, command.Env = root, []string{"HOME=" + t.TempDir()}
+	return command
+}
+
+func runOffline(t *testing.T, name string, arguments ...string) (string, error) {
+	t.Helper()
+	out, err := offlineCommand(t, name, arguments...).CombinedOutput()
+	return string(out), err
 }
 
 // run runs one of the sandbox's tools as the cluster's admin.
@@ -50,7 +86,7 @@ func run(t *testing.T, name string, arguments ...string) (string, error) {
 
 func TestEachShapeIsWellFormed(t *testing.T) {
 	for name, values := range shapes(t) {
-		out, err := run(t, "helm", "lint", "--strict", chartFolder(), "--values", values)
+		out, err := runOffline(t, "helm", "lint", "--strict", chartFolder(), "--values", values)
 		require.NoError(t, err, "%s: %s", name, out)
 	}
 }
@@ -128,6 +164,7 @@ func TestNoContainerCanGainOrWriteAnything(t *testing.T) {
 }
 
 func TestTheKeyThatTheChartMakesIsOneThatTheArchiverReads(t *testing.T) {
+	useCluster(t)
 	i := &installation{installable(), t}
 	i.install("--values", shapes(t)["large"])
 	file := filepath.Join(t.TempDir(), "key")
@@ -146,7 +183,7 @@ func TestMintlogTakesTheArgumentsOfEveryContainer(t *testing.T) {
 			// --help ends it behind the parsing of flags. What is mounted has to be there.
 			here := regexp.MustCompile("=/etc/mintlog/.*").ReplaceAllString(strings.Join(w.pod.Containers[0].Args, "\n"), "="+values)
 			here = strings.NewReplacer("-dir="+values, "-dir="+chartFolder(), "$(POD_INDEX)", "0").Replace(here)
-			out, err := run(t, "mintlog", append(strings.Split(here, "\n"), "--help")...)
+			out, err := runOffline(t, "mintlog", append(strings.Split(here, "\n"), "--help")...)
 			assert.NoError(t, err, "%s %s: %s", name, w.name, out)
 		}
 	}
@@ -207,7 +244,7 @@ func TestTheSchemaRefusesWrongValues(t *testing.T) {
 		for _, s := range set {
 			arguments = append(arguments, "--set", s)
 		}
-		_, err := cluster.RenderChart(t.Context(), arguments...)
+		_, err := tryRender(t, arguments...)
 		require.ErrorContains(t, err, names, "%v", set)
 		require.ErrorContains(t, err, "schema", "%v", set)
 	}
@@ -262,7 +299,7 @@ func TestTheSchemaTakesTheAddressesOfBothFamilies(t *testing.T) {
 }
 
 func TestTwoPartsAreNeverOneIdentity(t *testing.T) {
-	_, err := cluster.RenderChart(t.Context(), "--values", shapes(t)["large"], "--set", "serviceAccounts.ingest=mint")
+	_, err := tryRender(t, "--values", shapes(t)["large"], "--set", "serviceAccounts.ingest=mint")
 	require.ErrorContains(t, err, "serviceAccounts: names must be distinct")
 }
 
@@ -330,7 +367,7 @@ func TestTheNamesOfIdentitiesAreTheValues(t *testing.T) {
 func TestTheChartGrantsWhatTheListSays(t *testing.T) {
 	listed, rendered := &Rights{}, &Rights{}
 	for _, file := range []string{"mintlog.yaml", "tenants.yaml"} {
-		text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "rbac", file))
+		text, err := os.ReadFile(filepath.Join(root, "deploy", "rbac", file))
 		require.NoError(t, err)
 		require.NoError(t, listed.Read(text))
 	}

@@ -75,6 +75,7 @@ func awaitCollector(t *testing.T, secret *corev1.Secret) {
 }
 
 func TestAnAccountSecretGoesWithItsApplicationInEveryWayThatKubernetesHas(t *testing.T) {
+	useCluster(t)
 	namespace := fresh(t, "tenant-collected")
 	releases := dynamic.NewForConfigOrDie(cluster.RESTConfig(sandbox.ClusterAdmin, 0)).Resource(sandbox.HelmReleases).Namespace(namespace)
 	for _, how := range []metav1.DeletionPropagation{metav1.DeletePropagationBackground, metav1.DeletePropagationForeground, metav1.DeletePropagationOrphan} {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestDoctorDetectsCozystack(t *testing.T) {
+	useCluster(t)
 	i := &installation{installable(), t}
 	i.install()
 	_, err := i.Output(t.Context(), admin, "mintlog", "enroll", sandbox.TenantAcme)

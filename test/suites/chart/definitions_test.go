@@ -22,6 +22,7 @@ func warned(t *testing.T, definition []byte) string {
 }
 
 func TestWhoeverAppliesADefinitionThatIsWrongIsWarned(t *testing.T) {
+	useCluster(t)
 	applied := func(format, accounts, more string) string {
 		return warned(t, fmt.Appendf(nil, `
 apiVersion: cozystack.io/v1alpha1
@@ -53,6 +54,7 @@ spec:
 }
 
 func TestNobodyIsWarnedOfADefinitionThatWeShip(t *testing.T) {
+	useCluster(t)
 	files, err := filepath.Glob("../../../deploy/kinds/*/definition.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)

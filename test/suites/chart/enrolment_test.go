@@ -56,6 +56,7 @@ func may(t *testing.T, user, verb, namespace, secret string) bool {
 }
 
 func TestANamespaceIsEnrolledOnce(t *testing.T) {
+	useCluster(t)
 	namespace := fresh(t, "tenant-enrolled-once")
 	e := enroller(admin)
 	e.DryRun = true
@@ -80,12 +81,14 @@ func TestANamespaceIsEnrolledOnce(t *testing.T) {
 }
 
 func TestWhoMintlogIsStandsInItsOwnBindings(t *testing.T) {
+	useCluster(t)
 	found, err := enrolment.Find(t.Context(), enroller(admin).Client)
 	require.NoError(t, err)
 	require.Equal(t, enrolment.Usual, found)
 }
 
 func TestABindingThatWasChangedIsPutRight(t *testing.T) {
+	useCluster(t)
 	namespace := fresh(t, "tenant-changed")
 	bindings := cluster.Kubernetes(sandbox.ClusterAdmin, 0).RbacV1().RoleBindings(namespace)
 	for name, role := range map[string]string{enrolment.MintRole: enrolment.MintRole, enrolment.AccountsRole: "view"} {
@@ -108,6 +111,7 @@ func TestABindingThatWasChangedIsPutRight(t *testing.T) {
 }
 
 func TestWhatIsInTheWayOfEnrolmentIsNamed(t *testing.T) {
+	useCluster(t)
 	_, err := enroller(admin).Enroll(t.Context(), "no-such-namespace")
 	require.ErrorContains(t, err, "there is no namespace no-such-namespace")
 	_, err = enroller(admin).Unenroll(t.Context(), "no-such-namespace")
@@ -159,6 +163,7 @@ func named(t *testing.T, namespace, prefix string) []string {
 }
 
 func TestANamespaceThatIsTakenOutKeepsNoRoleAndNoBinding(t *testing.T) {
+	useCluster(t)
 	namespace := fresh(t, "tenant-out")
 	other := fresh(t, "tenant-stays")
 	out, err := run(t, "mintlog", "enroll", namespace, other)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -22,12 +23,24 @@ import (
 // cluster has no mintlog running in it: what a test lays stays as it laid it.
 var cluster *sandbox.Sandbox
 
+// root is the repository's root.
+var root string
+
 func TestMain(m *testing.M) {
-	need.Tools(need.Package)
-	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
-		return sandbox.Start(ctx, sandbox.Options{Log: os.Stderr, Apiservers: 1, AuditPolicy: everyWrite()})
-	})()
+	root = filepath.Dir(filepath.Dir(need.Program(need.Package, "helm")))
+	need.Sandbox(need.Package)
 	suite.Main(m, 0)
+}
+
+var sharedCluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
+	return sandbox.Start(ctx, sandbox.Options{Log: os.Stderr, Apiservers: 1, AuditPolicy: everyWrite()})
+})
+
+// useCluster comes first in each test that needs a server, and leaves that test to "make test-all".
+func useCluster(t *testing.T) {
+	t.Helper()
+	need.Tools(t)
+	cluster = sharedCluster()
 }
 
 // everyWrite is the audit policy that is shipped, with every write: what an admission policy found stands in its event.

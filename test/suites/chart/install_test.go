@@ -109,6 +109,7 @@ func (i *installation) install(arguments ...string) {
 }
 
 func TestWhatIsInstalledWithoutAValueMintsAndNames(t *testing.T) {
+	useCluster(t)
 	i := &installation{installable(), t}
 	i.install()
 	all := workloads(t, render(t))
@@ -206,6 +207,7 @@ func (i *installation) awaitAPI() {
 }
 
 func TestEveryShapeIsInstalledAndUninstallingTakesTheAPIAwayFirstAndNoApplication(t *testing.T) {
+	useCluster(t)
 	i, began := &installation{installable(), t}, time.Now()
 	release, err := i.InstallRelease(t.Context(), sandbox.TenantAcme, "Redis", "stays", map[string]any{})
 	require.NoError(t, err)

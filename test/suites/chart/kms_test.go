@@ -17,9 +17,9 @@ func TestThePartKMSReachesNoSecretClusterWideAndIsNeverPartOfAnother(t *testing.
 		all := workloads(t, text)
 		require.Len(t, all, 1, name)
 		assert.Equal(t, "kms", all[0].pod.ServiceAccountName, name)
-		out, err := run(t, "mintlog", append(all[0].pod.Containers[0].Args, "--help")...)
+		out, err := runOffline(t, "mintlog", append(all[0].pod.Containers[0].Args, "--help")...)
 		require.NoError(t, err, out)
 	}
-	_, err := cluster.RenderChart(t.Context(), "--values", shapes(t)["large"], "--set", "kms.enabled=true")
+	_, err := tryRender(t, "--values", shapes(t)["large"], "--set", "kms.enabled=true")
 	require.ErrorContains(t, err, "kms.host must be set")
 }

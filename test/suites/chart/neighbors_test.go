@@ -17,6 +17,7 @@ import (
 )
 
 func TestInstallThroughFlux(t *testing.T) {
+	useCluster(t)
 	s := sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true})
 	kubectl := func(line string) string {
 		out, err := s.Output(t.Context(), admin, "kubectl", strings.Fields(line+" -n "+sandbox.Namespace)...)
@@ -73,7 +74,7 @@ func TestChartWithoutIngest(t *testing.T) {
 	})
 	for _, mode := range []string{"all", "parts"} {
 		t.Run("refused in mode "+mode+" without one", func(t *testing.T) {
-			_, err := cluster.Output(t.Context(), admin, "helm", "template", "mintlog", chartFolder(), "--set", "ingest.source=none,mode="+mode)
+			_, err := tryRender(t, "--set", "ingest.source=none,mode="+mode)
 			assert.ErrorContains(t, err, "requires mode parts and stream.url")
 		})
 	}

@@ -78,6 +78,7 @@ func fluxCRD(t *testing.T) string {
 }
 
 func TestFluxKeepsItsCRD(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		u.run("helm install mintlog test/suites/chart/testdata/mintlog-0.2.0.tgz")
 		u.run("helm upgrade" + currentChart)
@@ -99,6 +100,7 @@ func TestFluxKeepsItsCRD(t *testing.T) {
 }
 
 func TestNewInstallationAdoptsDefinitionsAndLeavesRoomForFlux(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		const definition = "kubectl get applicationdefinition postgres -o jsonpath={.metadata.uid}"
 		const values = " --set definitions.postgres=true,kms.enabled=true,kms.host=kms:1"
@@ -119,6 +121,7 @@ func TestNewInstallationAdoptsDefinitionsAndLeavesRoomForFlux(t *testing.T) {
 }
 
 func TestInstallationWithoutDefinitionsAcceptsHelmReleases(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		u.run("helm install" + currentChart)
 		u.run("kubectl wait" + helmReleaseCRD + " --for condition=Established")
@@ -127,6 +130,7 @@ func TestInstallationWithoutDefinitionsAcceptsHelmReleases(t *testing.T) {
 }
 
 func TestUpgradeHandlesImmutableFields(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		const fields = "kubectl get statefulset mintlog -o jsonpath={.spec.podManagementPolicy}/{..requests.storage}"
 		const upgrade = "helm upgrade" + currentChart + " --reuse-values"

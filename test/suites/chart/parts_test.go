@@ -63,6 +63,7 @@ func startNATS(t *testing.T) *natsserver.Guarded {
 }
 
 func TestThePartsDoTheMainJobWithTheArgumentsIdentitiesAndKeysThatTheChartGivesThem(t *testing.T) {
+	useCluster(t)
 	nats := startNATS(t)
 	url := "tls://" + nats.Address
 	text := render(t, "--values", shapes(t)["large"], "--set", strings.Join([]string{

@@ -18,12 +18,13 @@ func TestIncompleteChartNamesTheMissingFile(t *testing.T) {
 	chart := t.TempDir()
 	require.NoError(t, os.CopyFS(chart, os.DirFS(chartFolder())))
 	require.NoError(t, os.Remove(filepath.Join(chart, "files", "rbac.yaml")))
-	out, err := run(t, "helm", "template", "mintlog", chart)
+	out, err := runOffline(t, "helm", "template", "mintlog", chart)
 	require.Error(t, err)
 	require.Contains(t, out, "files/rbac.yaml is missing or empty")
 }
 
 func TestEveryDefinitionInstallsExceptOnCozystack(t *testing.T) {
+	useCluster(t)
 	text, err := os.ReadFile(filepath.Join(chartFolder(), "values.yaml"))
 	require.NoError(t, err)
 	var values struct{ Definitions map[string]bool }
@@ -34,7 +35,7 @@ func TestEveryDefinitionInstallsExceptOnCozystack(t *testing.T) {
 	var all []string
 	for name := range values.Definitions {
 		all = append(all, "definitions."+name+"=true")
-		_, err := cluster.RenderChart(t.Context(), "--set", "definitions."+name+"=true", "--api-versions", "apps.cozystack.io/v1alpha1")
+		_, err := tryRender(t, "--set", "definitions."+name+"=true", "--api-versions", "apps.cozystack.io/v1alpha1")
 		assert.ErrorContains(t, err, "definitions."+name+" must be false on Cozystack")
 	}
 	accepted := 0
@@ -52,7 +53,7 @@ func TestNetworkPolicyPeers(t *testing.T) {
 	const api = `networkPolicies.enabled=true,networkPolicies.apiFrom=[{"podSelector":{"matchLabels":{"app":"agent"}}}]`
 	const audit = `networkPolicies.auditFrom=[{"podSelector":{"matchLabels":{"app":"shipper"}}}]`
 	webhook := []string{"--values", shapes(t)["small-webhook"], "--set-json", "networkPolicies.apiServers=[]," + api}
-	_, err := cluster.RenderChart(t.Context(), webhook...)
+	_, err := tryRender(t, webhook...)
 	require.ErrorContains(t, err, "networkPolicies.auditFrom must name")
 
 	admitted := map[string]string{}
@@ -82,17 +83,6 @@ func TestHostNetworkAppliesOnlyToTheAPI(t *testing.T) {
 			}
 		}
 	}
-	_, err := cluster.RenderChart(t.Context(), "--set", "hostNetwork=true")
+	_, err := tryRender(t, "--set", "hostNetwork=true")
 	require.ErrorContains(t, err, "mint.port must not be 6443")
-}
-
-func TestReusedValuesGetNewDefaults(t *testing.T) {
-	chart := t.TempDir() // helm upgrade --reuse-values replaces the chart's defaults with the previous release's
-	require.NoError(t, os.CopyFS(chart, os.DirFS(chartFolder())))
-	previous, err := os.ReadFile("../../compat/testdata/0.3.0/values/values.yaml")
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(filepath.Join(chart, "values.yaml"), previous, 0o600))
-	out, err := run(t, "helm", "template", "mintlog", chart)
-	require.NoError(t, err, out)
-	require.Contains(t, out, "--secure-port=6443")
 }

@@ -605,6 +605,7 @@ func lay(base, over map[string]any) {
 }
 
 func TestEachPartWritesWhatIsItsOwnAndNobodyElseDoes(t *testing.T) {
+	useCluster(t)
 	require.NoError(t, prepare())
 	for policy, attempts := range attempts() {
 		var denied []string
@@ -663,6 +664,7 @@ func failures(t *testing.T, auditIDs []string) map[string][]int {
 // Newer versions of Cozystack write Secrets under the names, labels and annotations that mintlog uses, with other contents,
 // and their upgrade stops at the first that is refused.
 func TestWhereNobodyEnrolledMintlogOthersWriteWhatTheyLike(t *testing.T) {
+	useCluster(t)
 	require.NoError(t, prepare())
 	namespace := fresh(t, "tenant-not-ours")
 	writers := []string{"system:serviceaccount:cozy-system:cozystack-api", "system:serviceaccount:cozy-system:cozystack-controller", "system:serviceaccount:cozy-system:cozystack-migration-hook"}
@@ -686,6 +688,7 @@ func TestWhereNobodyEnrolledMintlogOthersWriteWhatTheyLike(t *testing.T) {
 const leaving = "the namespace is being deleted"
 
 func TestNoPasswordIsChangedInANamespaceThatIsBeingDeleted(t *testing.T) {
+	useCluster(t)
 	require.NoError(t, prepare())
 	namespace := fresh(t, "tenant-leaving")
 	require.NoError(t, apply(t.Context(), namespace, everything))
@@ -710,6 +713,7 @@ func TestNoPasswordIsChangedInANamespaceThatIsBeingDeleted(t *testing.T) {
 }
 
 func TestEachPolicyCompilesForEverythingThatItIsAbout(t *testing.T) {
+	useCluster(t)
 	client := cluster.Kubernetes(admin, 0).AdmissionregistrationV1().ValidatingAdmissionPolicies()
 	for _, name := range policyprobe.All() {
 		wait.For(t, func() error {
@@ -732,6 +736,7 @@ func settle(t *testing.T) {
 }
 
 func TestBreakingTheGlassIsOnTheLog(t *testing.T) {
+	useCluster(t)
 	require.NoError(t, prepare())
 	const secret = "/api/v1/namespaces/" + forge + "/" + target
 	for i, c := range []struct {
@@ -770,6 +775,7 @@ func TestBreakingTheGlassIsOnTheLog(t *testing.T) {
 }
 
 func TestAPartSeesThatAPolicyIsGoneAndThatItIsBack(t *testing.T) {
+	useCluster(t)
 	const bindings = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/"
 	check, registry := newCheck(t, "accounts", policyprobe.All())
 	require.NoError(t, check.Await(t.Context()))
@@ -829,6 +835,7 @@ func awaitInForce(t *testing.T, check *policyprobe.Check, registry *prometheus.R
 }
 
 func TestAPolicyForOtherIdentitiesIsNotInForce(t *testing.T) {
+	useCluster(t)
 	check, _ := newCheck(t, "ingest", []string{policyprobe.AccountSecrets})
 	err := check.Await(t.Context())
 	require.ErrorIs(t, err, policyprobe.ErrOpen)
@@ -836,6 +843,7 @@ func TestAPolicyForOtherIdentitiesIsNotInForce(t *testing.T) {
 }
 
 func TestAPartDoesNotRunWhileAPolicyIsNotInForceUnlessItIsToldTo(t *testing.T) {
+	useCluster(t)
 	const binding = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/" + policyprobe.Grants
 	is := must(t, admin, "get", binding, "")
 	must(t, admin, "delete", binding, "")

@@ -11,6 +11,7 @@ import (
 
 // kube-apiserver enforces a deleted policy for up to a second, so "helm uninstall && helm install" creates these under it.
 func TestThePolicyAdmitsTheEmptyConfigMapsOfAReinstall(t *testing.T) {
+	useCluster(t)
 	require.NoError(t, prepare())
 	for _, name := range []string{"mintlog-seals", "mintlog-policy-probe"} {
 		create := func(data string) answer {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestNoPartHoldsAVerbThatItDoesNotUse(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "rbac", "mintlog.yaml"))
+	text, err := os.ReadFile(filepath.Join(root, "deploy", "rbac", "mintlog.yaml"))
 	require.NoError(t, err)
 	rights := &Rights{}
 	require.NoError(t, rights.Read(text))

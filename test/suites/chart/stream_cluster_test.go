@@ -63,12 +63,13 @@ func TestStreamServerValues(t *testing.T) {
 		"stream.servers=3":            "requires mode parts",
 		"stream.moving=true":          "requires mode parts and the built-in stream",
 	} {
-		_, err := cluster.RenderChart(t.Context(), "--set", set)
+		_, err := tryRender(t, "--set", set)
 		assert.ErrorContains(t, err, message)
 	}
 }
 
 func TestUpgradeKeepsTheStreamUntilItHasMoved(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		const upgrade = "helm upgrade" + currentChart + " --reuse-values --set "
 		const refusal = "before its streams have been moved"

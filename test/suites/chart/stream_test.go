@@ -116,7 +116,7 @@ func TestBuiltInStreamValues(t *testing.T) {
 		"mode=parts,stream.drain=true":            "stream.drain requires stream.url",
 		"mode=parts,enrolledNamespaces={mintlog}": "must not include mintlog's own namespace",
 	} {
-		_, err := cluster.RenderChart(t.Context(), "--set", set)
+		_, err := tryRender(t, "--set", set)
 		assert.ErrorContains(t, err, message)
 	}
 }
@@ -142,6 +142,7 @@ func TestBuiltInStreamNetworkPolicy(t *testing.T) {
 }
 
 func TestBuiltInStreamKeys(t *testing.T) {
+	useCluster(t)
 	i := &installation{installable(), t}
 	i.install("--set", withArchive)
 	client := i.Kubernetes(admin, 0)
@@ -203,6 +204,7 @@ func TestBuiltInStreamKeys(t *testing.T) {
 }
 
 func TestRollbackKeepsTheSigningKeyOfAJob(t *testing.T) {
+	useCluster(t)
 	withEachHelm(t, func(t *testing.T, u helmUser) {
 		const key = "kubectl get secret mintlog-archive-key -o jsonpath={.data.key}"
 		require.NoError(t, emptyCluster().ApplyManifest(t.Context(), sandbox.Namespace, []byte(`

@@ -21,7 +21,7 @@ func TestOfflineRendersAreIdenticalAndHaveNoForeignCRD(t *testing.T) {
 	require.Equal(t, 3, strings.Count(string(render(t, stubs...)), "compare-options: IgnoreExtraneous"))
 	withOwners := render(t, append(stubs, "--api-versions", "source.toolkit.fluxcd.io/v1,apps.cozystack.io/v1alpha1")...)
 	require.Equal(t, 1, strings.Count(string(withOwners), "kind: CustomResourceDefinition"))
-	_, err := cluster.RenderChart(t.Context(), "--set", "definitions.postgres=true", "--api-versions", "apps.cozystack.io/v1alpha1")
+	_, err := tryRender(t, "--set", "definitions.postgres=true", "--api-versions", "apps.cozystack.io/v1alpha1")
 	require.ErrorContains(t, err, "must be false on Cozystack")
 }
 
@@ -72,7 +72,7 @@ func TestValuesBecomeFlagsThatMintlogAccepts(t *testing.T) {
 			}
 		}
 		assert.NotContains(t, strings.Join(container.Args, " "), "=/etc/mintlog/")
-		out, err := run(t, "mintlog", append(container.Args, "--help")...)
+		out, err := runOffline(t, "mintlog", append(container.Args, "--help")...)
 		assert.NoError(t, err, out)
 	}
 }
@@ -83,7 +83,7 @@ func TestContradictoryValuesAreRejected(t *testing.T) {
 		"victorialogs.bearerTokenSecret=a,victorialogs.basicAuthSecret=b": "set only one of victorialogs",
 		"stream.credentials.mint=a":                                       "set only one of stream.nkeys.mint",
 	} {
-		_, err := cluster.RenderChart(t.Context(), "--values", shapes(t)["large"], "--set", set)
+		_, err := tryRender(t, "--values", shapes(t)["large"], "--set", set)
 		require.ErrorContains(t, err, message)
 	}
 }

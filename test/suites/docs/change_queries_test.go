@@ -14,10 +14,12 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/archived"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
 func TestQueriesPage(t *testing.T) {
+	need.Extended(t)
 	const (
 		robot   = reader + ": new password, by system:serviceaccount:tenant-acme:tenant-acme"
 		unasked = app + ": new password, by NOBODY IN THE LOG: treat it as an intrusion"

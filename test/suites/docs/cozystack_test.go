@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/test/framework/cozystackapi"
 	"github.com/mintlog/mintlog/test/framework/firing"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/release"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
@@ -37,6 +38,7 @@ type cozystackScenario struct {
 }
 
 func TestCozystackGuide(t *testing.T) {
+	need.Tools(t)
 	shared := cluster // the helpers of this package use that variable, and no other test runs meanwhile
 	cluster = sandbox.Open(t, sandbox.Options{Apiservers: 1, NoControllerManager: true})
 	t.Cleanup(func() { cluster = shared })
@@ -74,7 +76,7 @@ func (s *cozystackScenario) install() {
 	require.NoError(t, err)
 	require.NotContains(t, string(rendered), "--cozystack-users", "on other clusters, nobody passes for Cozystack")
 
-	// There is no kubelet, so one process replaces the pods.
+	// There is no kubelet, so one process replaces the pods. test/suites/cluster runs those.
 	s.terminal.must(t, strings.Replace(s.block("kubectl create namespace"), "--wait", "--set mode=all,mint.attributionDeadline=10s,cozystack.audit=auto", 1))
 	startPod(t)
 	for _, verb := range []string{"get", "list", "update"} {
@@ -212,7 +214,7 @@ func (s *cozystackScenario) checkAnswers(t *testing.T) {
 }
 
 func lastMintPanel(t *testing.T) string {
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "dashboards", "mintlog", "credentials.json"))
+	text, err := os.ReadFile(filepath.Join(root, "deploy", "dashboards", "mintlog", "credentials.json"))
 	require.NoError(t, err)
 	var dashboard struct {
 		Panels []struct {

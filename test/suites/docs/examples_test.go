@@ -28,7 +28,7 @@ import (
 const beta = sandbox.TenantBeta
 
 func example(names ...string) string {
-	return filepath.Join(append([]string{cluster.Root(), "deploy", "examples"}, names...)...)
+	return filepath.Join(append([]string{root, "deploy", "examples"}, names...)...)
 }
 
 // lay applies an example's manifest in tenant-beta.
@@ -252,8 +252,8 @@ func TestTheReplayRunsOnTheVolumeOfTheChartsPodAsItsUser(t *testing.T) {
 	var pod corev1.Pod
 	require.NoError(t, yaml.UnmarshalStrict(text, &pod))
 	var set appsv1.StatefulSet
-	rendered, err := cluster.RenderChart(t.Context(), "--values", filepath.Join(cluster.Root(), "deploy", "chart", "mintlog", "ci", "small-values.yaml"), "--show-only", "templates/all.yaml")
-	require.NoError(t, err)
+	rendered := runOffline(t, "helm", "template", "mintlog", "deploy/chart/mintlog", "--namespace", sandbox.Namespace,
+		"--values", "deploy/chart/mintlog/ci/small-values.yaml", "--show-only", "templates/all.yaml")
 	require.NoError(t, yaml.UnmarshalStrict(rendered, &set))
 
 	its, theirs := pod.Spec.Containers[0], set.Spec.Template.Spec.Containers[0]
@@ -268,8 +268,7 @@ func TestTheReplayRunsOnTheVolumeOfTheChartsPodAsItsUser(t *testing.T) {
 		}
 		require.Contains(t, theirs.Args, argument, "as the chart's pod has it")
 	}
-	out, err := tool(t, sandbox.ClusterAdmin, "mintlog", append(its.Args, "--help")...)
-	require.NoError(t, err, out)
+	runOffline(t, "mintlog", append(its.Args, "--help")...)
 }
 
 // awaitRight waits until kube-apiserver's authorizer has what was just granted to the kubeconfig's user.

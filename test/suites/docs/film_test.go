@@ -46,7 +46,7 @@ func TestTheFilmOfTheREADMEShowsWhatTheCommandsPrint(t *testing.T) {
 		says: "Later her application cannot log in. Who changed the password?", command: history, seconds: 7, printed: lines(run(jane, history)),
 	})
 	film := draw(scenes)
-	path := filepath.Join(cluster.Root(), "docs", "images", "film.svg")
+	path := filepath.Join(root, "docs", "images", "film.svg")
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(film), 0o644))
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,27 +16,44 @@ import (
 
 	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
-	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 	"github.com/mintlog/mintlog/test/framework/suite"
 )
 
 // cluster is where what the documents say is tried. Its kube-apiserver has the audit flags of the quickstart.
 var cluster *sandbox.Sandbox
 
+// root is the repository's root.
+var root string
+
 func TestMain(m *testing.M) {
-	need.Tools(need.Package)
-	cluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
-		root, err := process.Root()
-		if err != nil {
-			return nil, err
-		}
-		flags, err := quickstartFlags(root)
-		if err != nil {
-			return nil, err
-		}
-		return sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr, ExtraAPIServerFlags: flags})
-	})()
+	root = filepath.Dir(filepath.Dir(need.Program(need.Package, "helm")))
+	need.Sandbox(need.Package)
 	suite.Main(m, 0)
+}
+
+var sharedCluster = suite.Share(func(ctx context.Context) (*sandbox.Sandbox, error) {
+	flags, err := quickstartFlags(root)
+	if err != nil {
+		return nil, err
+	}
+	return sandbox.Start(ctx, sandbox.Options{Apiservers: 1, Log: os.Stderr, ExtraAPIServerFlags: flags})
+})
+
+// useCluster comes first in each test that needs the shared servers, and leaves that test to "make test-all".
+func useCluster(t *testing.T) {
+	t.Helper()
+	need.Tools(t)
+	cluster = sharedCluster()
+}
+
+// runOffline returns the standard output of a program of bin/ that knows no cluster. It must succeed.
+func runOffline(t *testing.T, name string, arguments ...string) []byte {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), need.Program(t, name), arguments...)
+	command.Dir, command.Env, command.Stderr = root, []string{"HOME=" + t.TempDir()}, t.Output()
+	out, err := command.Output()
+	require.NoError(t, err, "%s", command)
+	return out
 }
 
 // environment is a person's at a terminal.
@@ -43,10 +61,10 @@ func environment(t *testing.T, person string) []string {
 	t.Helper()
 	tools := t.TempDir()
 	// The sandbox has laid mintlog's roles and policies; an installation finds none.
-	helm := fmt.Sprintf("#!/bin/sh\ncase \"$1 $2\" in install*|\"upgrade --install\") set -- \"$@\" --take-ownership --force-conflicts;; esac\nexec %s \"$@\"\n", filepath.Join(cluster.Root(), "bin", "helm"))
+	helm := fmt.Sprintf("#!/bin/sh\ncase \"$1 $2\" in install*|\"upgrade --install\") set -- \"$@\" --take-ownership --force-conflicts;; esac\nexec %s \"$@\"\n", filepath.Join(root, "bin", "helm"))
 	require.NoError(t, os.WriteFile(filepath.Join(tools, "helm"), []byte(helm), 0o700))
 	return []string{
-		"PATH=" + strings.Join([]string{tools, filepath.Join(cluster.Root(), "bin"), os.Getenv("PATH")}, ":"),
+		"PATH=" + strings.Join([]string{tools, filepath.Join(root, "bin"), os.Getenv("PATH")}, ":"),
 		"HOME=" + t.TempDir(), "LC_ALL=C.UTF-8", "TZ=UTC", "KUBECONFIG=" + cluster.Kubeconfig(person, 0), "MINTLOG_VICTORIALOGS=" + cluster.VictoriaLogsURL(),
 	}
 }
@@ -54,7 +72,7 @@ func environment(t *testing.T, person string) []string {
 // packChart lays what "make release" has for the pages: the chart. No command here needs the image.
 func packChart(t *testing.T) {
 	t.Helper()
-	folder := filepath.Join(cluster.Root(), "build", "release")
+	folder := filepath.Join(root, "build", "release")
 	require.NoError(t, os.RemoveAll(folder))
 	out, err := tool(t, sandbox.ClusterAdmin, "helm", "package", filepath.Join("deploy", "chart", "mintlog"), "--destination", folder)
 	require.NoError(t, err, out)

@@ -22,11 +22,11 @@ func TestManualPaths(t *testing.T) {
 	})
 	t.Run("messages, charts and alerts link to existing sections", func(t *testing.T) {
 		grep := exec.CommandContext(t.Context(), "grep", "-rIohE", `docs/[a-z/-]+\.md(#[a-z0-9-]+)?`, "cmd", "deploy", "ingest", "mint", "projector", "store")
-		grep.Dir = cluster.Root()
+		grep.Dir = root
 		found, err := grep.Output()
 		require.NoError(t, err)
 		for _, reference := range regexp.MustCompile(`(\S+\.md)#?(\S*)`).FindAllStringSubmatch(string(found), -1) {
-			require.FileExists(t, filepath.Join(cluster.Root(), reference[1]))
+			require.FileExists(t, filepath.Join(root, reference[1]))
 			if reference[2] != "" {
 				assert.Contains(t, sections(all[reference[1]]), reference[2], reference[1])
 			}

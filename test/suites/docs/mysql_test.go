@@ -67,7 +67,7 @@ func TestAddMySQLGuide(t *testing.T) {
 	_, _, err := terminal.run(`mysql() { ` + filepath.Join(programs, "mysql") + ` --no-defaults "$@"; }`)
 	require.NoError(t, err)
 
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), page))
+	text, err := os.ReadFile(filepath.Join(root, page))
 	require.NoError(t, err)
 	var patch struct {
 		Spec struct {

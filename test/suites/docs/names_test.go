@@ -28,7 +28,7 @@ func pages(t *testing.T) map[string]string {
 	t.Helper()
 	var names []string
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "deploy/*/README.md", "test/*.md", "test/*/README.md"} {
-		found, err := filepath.Glob(filepath.Join(cluster.Root(), pattern))
+		found, err := filepath.Glob(filepath.Join(root, pattern))
 		require.NoError(t, err)
 		require.NotEmpty(t, found, pattern)
 		names = append(names, found...)
@@ -37,7 +37,7 @@ func pages(t *testing.T) map[string]string {
 	for _, name := range names {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
-		path, err := filepath.Rel(cluster.Root(), name)
+		path, err := filepath.Rel(root, name)
 		require.NoError(t, err)
 		all[path] = string(text)
 	}
@@ -69,10 +69,10 @@ func helps(t *testing.T) map[string]string {
 	all := map[string]string{}
 	var ask func(binary, words string, arguments []string)
 	ask = func(binary, words string, arguments []string) {
-		out, err := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", binary), append(arguments, "--help")...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), filepath.Join(root, "bin", binary), append(arguments, "--help")...).CombinedOutput()
 		require.NoError(t, err, "%s: %s", words, out)
 		if words == "mintlog" {
-			components, err := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", binary), "help", "components").Output()
+			components, err := exec.CommandContext(t.Context(), filepath.Join(root, "bin", binary), "help", "components").Output()
 			require.NoError(t, err)
 			out = slices.Concat(out, []byte("\n"), components, []byte("\n"))
 		}
@@ -88,7 +88,7 @@ func helps(t *testing.T) map[string]string {
 	ask("mintlog", "mintlog", nil)
 	ask("mintlog-audit", "mintlog-audit", nil)
 	ask("kubectl-credentials", "kubectl credentials", nil)
-	options, err := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", "kubectl-credentials"), "options").Output()
+	options, err := exec.CommandContext(t.Context(), filepath.Join(root, "bin", "kubectl-credentials"), "options").Output()
 	require.NoError(t, err)
 	for words := range all {
 		if strings.HasPrefix(words, "kubectl credentials") {
@@ -127,7 +127,7 @@ func TestEachCommandAndFlagThatAPageNamesIsThere(t *testing.T) {
 }
 
 func TestEachValueOfTheChartThatAPageNamesIsThere(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "chart", "mintlog", "values.yaml"))
+	text, err := os.ReadFile(filepath.Join(root, "deploy", "chart", "mintlog", "values.yaml"))
 	require.NoError(t, err)
 	var values map[string]any
 	require.NoError(t, yaml.Unmarshal(text, &values))
@@ -166,7 +166,7 @@ func TestEachMetricThatAPageNamesIsInTheCatalogue(t *testing.T) {
 func constants(t *testing.T, folder string, prefixes ...string) []string {
 	t.Helper()
 	var texts []string
-	files, err := filepath.Glob(filepath.Join(cluster.Root(), folder, "*.go"))
+	files, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
 	require.NoError(t, err)
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {
@@ -191,7 +191,7 @@ func constants(t *testing.T, folder string, prefixes ...string) []string {
 }
 
 func TestThePageInTheBrowserHasWordsForEachWarning(t *testing.T) {
-	words, err := os.ReadFile(filepath.Join(cluster.Root(), "mint", "page", "static", "words.js"))
+	words, err := os.ReadFile(filepath.Join(root, "mint", "page", "static", "words.js"))
 	require.NoError(t, err)
 	for _, name := range append(constants(t, "store/history", "Finding"), v1alpha1.FindingNotServed) {
 		assert.Contains(t, string(words), "\n  "+name+": ['")

@@ -26,6 +26,7 @@ var (
 // quickstart follows the quickstart once, for everything else stands on what it installs, and enrols the sandbox's tenants.
 func quickstart(t *testing.T) {
 	t.Helper()
+	useCluster(t)
 	install.Do(func() {
 		follow(t, "docs/tutorials/mint-a-first-password.md", "tenant-demo", openShell(t, environment(t, sandbox.ClusterAdmin)...), map[string]func(){
 			"git clone":               nil, // the sandbox is the cluster, with kind.yaml's flags
@@ -50,8 +51,8 @@ func quickstart(t *testing.T) {
 // tool runs one of the binaries as a person, and returns what it printed.
 func tool(t *testing.T, person, name string, arguments ...string) (string, error) {
 	t.Helper()
-	c := exec.CommandContext(t.Context(), filepath.Join(cluster.Root(), "bin", name), arguments...)
-	c.Env, c.Dir = environment(t, person), cluster.Root()
+	c := exec.CommandContext(t.Context(), filepath.Join(root, "bin", name), arguments...)
+	c.Env, c.Dir = environment(t, person), root
 	out, err := c.CombinedOutput()
 	return redacted(string(out)), err
 }
@@ -142,7 +143,7 @@ func TestThePagesLinkToWhatIsThere(t *testing.T) {
 			if target.file != "" {
 				path = filepath.Join(filepath.Dir(page), target.file)
 			}
-			_, err := os.Stat(filepath.Join(cluster.Root(), path))
+			_, err := os.Stat(filepath.Join(root, path))
 			assert.NoError(t, err, "%s links to %s", page, path)
 			if target.section != "" {
 				assert.Contains(t, sections(all[path]), target.section, "%s links to a section of %s", page, path)
@@ -152,7 +153,7 @@ func TestThePagesLinkToWhatIsThere(t *testing.T) {
 			if strings.HasPrefix(path, "deploy/mintlog") || path == "deploy/orders" || path == "deploy/NAME" { // kubectl's word for a Deployment
 				continue
 			}
-			_, err := os.Stat(filepath.Join(cluster.Root(), path))
+			_, err := os.Stat(filepath.Join(root, path))
 			assert.NoError(t, err, "%s names %s", page, path)
 		}
 	}

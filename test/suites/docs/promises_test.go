@@ -18,7 +18,7 @@ func TestEachTestThatAPageNamesIsThere(t *testing.T) {
 	named := 0
 	for page, text := range pages(t) {
 		for _, found := range namedTests.FindAllStringSubmatch(text, -1) {
-			files, err := filepath.Glob(filepath.Join(cluster.Root(), found[1], "*_test.go"))
+			files, err := filepath.Glob(filepath.Join(root, found[1], "*_test.go"))
 			require.NoError(t, err)
 			var source strings.Builder
 			for _, file := range files {

@@ -17,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/archived"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/need"
 	"github.com/mintlog/mintlog/test/framework/victorialogs"
 )
 
@@ -135,6 +136,7 @@ func longQueries(t *testing.T) map[string]string {
 }
 
 func TestLongQueries(t *testing.T) {
+	need.Extended(t)
 	all := longQueries(t)
 	for heading := range expected {
 		require.Contains(t, all, heading)

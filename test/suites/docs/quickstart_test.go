@@ -94,14 +94,14 @@ func quickstartFlags(root string) ([]string, error) {
 }
 
 func TestTheQuickstartsClusterIsSetUpAsTheOneOfDeployAudit(t *testing.T) {
-	config, newer, older, err := quickstartPatches(cluster.Root())
+	config, newer, older, err := quickstartPatches(root)
 	require.NoError(t, err)
 	require.Equal(t, []string{"Cluster", "kind.x-k8s.io/v1alpha4"}, []string{config.Kind, config.APIVersion})
 	require.Equal(t, "kubeadm.k8s.io/v1beta3", older.APIVersion)
 	require.Equal(t, "ClusterConfiguration", older.Kind)
 
 	var shipped v1beta4
-	require.NoError(t, read(cluster.Root(), &shipped, "deploy", "audit", "kube-apiserver-file.yaml"))
+	require.NoError(t, read(root, &shipped, "deploy", "audit", "kube-apiserver-file.yaml"))
 	require.Equal(t, shipped, newer)
 	require.Equal(t, newer.APIServer.ExtraVolumes, older.APIServer.ExtraVolumes)
 	asMap := map[string]string{}
@@ -128,15 +128,15 @@ func TestTheQuickstartsClusterIsSetUpAsTheOneOfDeployAudit(t *testing.T) {
 	inside, err := filepath.Rel(volumes[at].MountPath, asMap["audit-policy-file"])
 	require.NoError(t, err)
 	require.Equal(t, filepath.Join("deploy", "audit", "policy.yaml"), filepath.Join(mount.HostPath, inside))
-	require.FileExists(t, filepath.Join(cluster.Root(), mount.HostPath, inside))
+	require.FileExists(t, filepath.Join(root, mount.HostPath, inside))
 }
 
 func TestTheQuickstartsVictoriaLogsIsTheOneThatTheTestsRun(t *testing.T) {
-	manifest, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "examples", "quickstart", "victoria-logs.yaml"))
+	manifest, err := os.ReadFile(filepath.Join(root, "deploy", "examples", "quickstart", "victoria-logs.yaml"))
 	require.NoError(t, err)
 	image := regexp.MustCompile(`victoria-logs:(\S+)`).FindSubmatch(manifest)
 	require.NotNil(t, image)
-	module, err := os.ReadFile(filepath.Join(cluster.Root(), "test", "tools", "victorialogs", "go.mod"))
+	module, err := os.ReadFile(filepath.Join(root, "test", "tools", "victorialogs", "go.mod"))
 	require.NoError(t, err)
 	require.True(t, strings.Contains(string(module), "github.com/VictoriaMetrics/VictoriaLogs "+string(image[1])+" "), "%s", image[1])
 }
@@ -151,12 +151,12 @@ func TestThePagesNameTheVersionsThatTheChartHas(t *testing.T) {
 		} `json:"image"`
 	}
 	for name, into := range map[string]any{"Chart.yaml": &chart, "values.yaml": &values} {
-		text, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "chart", "mintlog", name))
+		text, err := os.ReadFile(filepath.Join(root, "deploy", "chart", "mintlog", name))
 		require.NoError(t, err)
 		require.NoError(t, yaml.Unmarshal(text, into))
 	}
 	quickstart, operators := pages(t)[filepath.Join("docs", "tutorials", "mint-a-first-password.md")], pages(t)[filepath.Join("docs", "guides", "install.md")]
-	release, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy", "release", "image.go"))
+	release, err := os.ReadFile(filepath.Join(root, "deploy", "release", "image.go"))
 	require.NoError(t, err)
 	require.Contains(t, string(release), `"`+values.Image.Repository+`"`, "the image of a release has the name that the chart looks for")
 	oldest := regexp.MustCompile(`^>=(\d+\.\d+)\.0-0$`).FindStringSubmatch(chart.KubeVersion)

@@ -99,7 +99,7 @@ type shell struct {
 func openShell(t *testing.T, environment ...string) *shell {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), "bash", "--noprofile", "--norc")
-	c.Dir, c.Env = cluster.Root(), environment
+	c.Dir, c.Env = root, environment
 	input, err := c.StdinPipe()
 	require.NoError(t, err)
 	output, err := c.StdoutPipe()
@@ -192,7 +192,7 @@ func caughtUp(t *testing.T, namespace string) {
 // For each block that cannot be run here inPlace has, by what the block begins with, what is done instead, or nil.
 func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]func()) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(cluster.Root(), page))
+	text, err := os.ReadFile(filepath.Join(root, page))
 	require.NoError(t, err)
 	ran, met := 0, map[string]bool{}
 	var recorded []recording
@@ -241,7 +241,7 @@ func follow(t *testing.T, page, namespace string, s *shell, inPlace map[string]f
 		require.Empty(t, complaint, where)
 	}
 	if *update {
-		require.NoError(t, os.WriteFile(filepath.Join(cluster.Root(), page), []byte(withOutputs(string(text), recorded)), 0o644))
+		require.NoError(t, os.WriteFile(filepath.Join(root, page), []byte(withOutputs(string(text), recorded)), 0o644))
 	}
 	require.Len(t, met, len(inPlace), "%s has no block any more for some of what stands for its blocks", page)
 	require.NotZero(t, ran, "%s has no console block: nothing of it was run", page)
