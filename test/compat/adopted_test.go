@@ -18,7 +18,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
 )
 
-// The stored CronJob's command runs with its stored Role. The sandbox has no database, so a delay replaces the login check.
+// The stored CronJob's command runs with its stored Role. The sandbox has no database, so a delay replaces its checks.
 // test/suites/cluster/rotation runs such a CronJob against PostgreSQL.
 func TestStoredAdoption(t *testing.T) {
 	t.Parallel()
@@ -55,7 +55,7 @@ func (i *installation) serveAdoption(fixture string) *process.Process {
 func (i *installation) rotateAdoption(plugin, username, revoked string) {
 	t := i.t
 	stored := strings.Fields(string(i.inShop("get cronjob orders-rotation -o jsonpath={..args[*]}")))
-	arguments := append(slices.DeleteFunc(stored, regexp.MustCompile(`^--(address|database|tls-ca)=`).MatchString),
+	arguments := append(slices.DeleteFunc(stored, regexp.MustCompile(`^--(address=|database=|tls-ca=|wait-for-sessions$)`).MatchString),
 		"--settle=1ms", "--if-older=1s", "--timeout=2m", "--namespace="+namedNamespace, "--as=system:serviceaccount:shop:orders-rotation")
 	printed, err := i.releaseCommand(plugin, arguments...).CombinedOutput()
 	require.NoError(t, err, "%s", printed)

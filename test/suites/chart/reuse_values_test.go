@@ -14,6 +14,7 @@ import (
 
 	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/test/compat/surface"
+	"github.com/mintlog/mintlog/test/framework/release"
 )
 
 // chartWithDefaults copies the chart, and replaces its defaults as "helm upgrade --reuse-values" does with the previous release's.
@@ -80,4 +81,18 @@ func TestDefaultsAreAddedOnlyWhereTheyAreNew(t *testing.T) {
 		assert.Equal(t, "debug", values["logLevel"])
 		assert.Equal(t, false, values["fixedUserIDs"])
 	})
+}
+
+func TestUpgradeWithReusedValues(t *testing.T) {
+	useCluster(t)
+	for _, r := range release.Since("0.6.0") {
+		t.Run(r.Version, func(t *testing.T) {
+			withEachHelm(t, func(t *testing.T, u helmUser) {
+				u.run("helm install mintlog test/suites/chart/testdata/mintlog-" + r.Version + ".tgz")
+				u.run("helm upgrade" + currentChart + " --reuse-values --set cozystack.audit=true")
+				arguments := strings.Fields(u.run("kubectl get statefulset mintlog -o jsonpath={..args[*]}"))
+				assert.Contains(t, arguments, "--cozystack-users="+cozystack.DefaultUsers.String())
+			})
+		})
+	}
 }

@@ -58,6 +58,11 @@ func TestCozystackGuide(t *testing.T) {
 	t.Run("nothing advises an enrollment", s.checkAdvice)
 	t.Run("verify states its doubts", s.checkDoubts)
 	t.Run("no alert fires", func(t *testing.T) { firing.Expect(t, cluster.MetricsAddress()) })
+	for _, r := range release.Since("0.7.0") {
+		t.Run(r.Version+" verifies the archive", func(t *testing.T) {
+			s.terminal.await(t, "KUBECONFIG="+cluster.Kubeconfig(sandbox.ClusterAdmin, 0)+" "+r.Program(t, "mintlog")+" verify")
+		})
+	}
 	t.Run("0.6.0 reports no tampering", s.checkRollback)
 }
 
