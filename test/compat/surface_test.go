@@ -85,7 +85,8 @@ func TestReleasedChartValuesAreAccepted(t *testing.T) {
 	const chart = repository + "deploy/chart/mintlog/"
 	// The mode is inferred from the other values, which test/suites/chart checks by rendering.
 	// The default of crds.helmReleases changed because it overwrote the CRD of Flux: see docs/guides/upgrade.md.
-	changedDefaults := []string{"mode", "shape", "crds.helmReleases"}
+	// defaultsVersion is the release's own number.
+	changedDefaults := []string{"mode", "shape", "crds.helmReleases", "defaultsVersion"}
 	valid, defaults := parse[*schema](t, readFile(t, chart+"values.schema.json")), map[string]any{}
 	flatten("", parse[map[string]any](t, readFile(t, chart+"values.yaml")), defaults)
 	surface.Check(t, "value", func(item string) bool {
