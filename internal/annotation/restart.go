@@ -12,6 +12,9 @@ const KeepsNoLogin = "mintlog.github.io/keeps-no-login"
 // ReadsLogin lists the Secrets from which a pod reads a login through the API, without a reference in its spec.
 const ReadsLogin = "mintlog.github.io/reads-login"
 
+// NoFixedUsername lists the Secrets from which a pod takes every username that it logs in with, whatever its other settings say.
+const NoFixedUsername = "mintlog.github.io/no-fixed-username"
+
 // Lists reports whether a comma-separated value, such as that of KeepsNoLogin, has a name.
 func Lists(value, secret string) bool {
 	return slices.ContainsFunc(strings.Split(value, ","), func(name string) bool { return strings.TrimSpace(name) == secret })
@@ -22,6 +25,9 @@ const RestartPrefix = "switch.mintlog.github.io/"
 
 // Switch is the key of the record that a switch keeps on its target Secret.
 const Switch = "mintlog.github.io/switch"
+
+// RollbackKey is the key of that Secret's data which holds the previous values while a switch is unfinished.
+const RollbackKey = ".mintlog-rollback"
 
 var recordedCredential = regexp.MustCompile(`"credential":"([^"]+)"`)
 

@@ -35,7 +35,8 @@ type field struct {
 
 	line, section int
 	value         valueKind
-	end           int // set if the value is known
+	end           int  // set if the value is known
+	literal       bool // the value is written out, and is the old login's or the current one's
 }
 
 const (
@@ -48,7 +49,7 @@ const (
 
 // In both patterns, the groups are the prefix, and then a username, a loose username, a password and a token.
 var (
-	keyName   = regexp.MustCompile(`(?i)^(.*?)(?:(` + usernameName + `)|((?:login|role)(?:[-_.]?name)?)|(` + passwordName + `)|(` + tokenName + `))$`)
+	keyName   = regexp.MustCompile(`(?i)^(.*?)(?:(` + usernameName + `)|(uid|(?:login|role)(?:[-_.]?name)?)|(` + passwordName + `)|(` + tokenName + `))$`)
 	fieldName = regexp.MustCompile(`(?i)([\w.-]*?)(?:(` + usernameName + `)|(uid|login)|(` + passwordName + `)|(` + tokenName + `))` + assignment)
 
 	usernameFlag = regexp.MustCompile(`(?:^|\s)(?:-[uU]|--user(?:name)?)[ \t]+` + quote)
@@ -66,8 +67,8 @@ var pairs = []struct {
 
 var (
 	lineEnd = regexp.MustCompile(`\n`)
-	// sectionStart matches where an object, a list item or an INI section begins.
-	sectionStart = regexp.MustCompile(`(?m)[:=\[,]\s*\{\s*\w*["'\n:]|:[ \t\r]*$|^[ \t]*(?:\[|- )`)
+	// sectionStart matches where an object, a list item or an INI section begins, or a block ends.
+	sectionStart = regexp.MustCompile(`(?m)[:=\[,]\s*\{\s*\w*["'\n:]|:[ \t\r]*$|^[ \t]*(?:\[|- |\}|---)|</[\w:-]+>\s*</`)
 )
 
 // findFields returns the fields of one key. Of several with the same start, the first one is the most specific.
@@ -90,15 +91,22 @@ func offsetsOf(pattern *regexp.Regexp, text string) (offsets []int) {
 	return offsets
 }
 
-// wholeValueField returns the field that the name of a key makes of its value, if any.
+// wholeValueField returns the field that the name of a key makes of its value, if any. A name with a suffix, such as
+// DB_USER_RW, is loose, and pairs only with the same suffix.
 func wholeValueField(key string) []field {
-	match := keyName.FindStringSubmatchIndex(key)
-	if match == nil {
-		return nil
+	for end := len(key); end > 0; end = strings.LastIndexAny(key[:end], "-_.") {
+		match := keyName.FindStringSubmatchIndex(key[:end])
+		if match == nil {
+			continue
+		}
+		f := fieldNamed(key, match)
+		f.syntax = wholeValue
+		if suffix := key[end:]; suffix != "" {
+			f.group, f.loose = f.group+"/"+strings.ToLower(suffix), true
+		}
+		return []field{f}
 	}
-	f := fieldNamed(key, match)
-	f.syntax = wholeValue
-	return []field{f}
+	return nil
 }
 
 func namedFields(text string) (fields []field) {
@@ -162,8 +170,8 @@ func pairAt(usernameStart, passwordStart int, s *syntax) []field {
 var (
 	addressName   = `(?i)(?:db|database|catalog|schema|host|server|source|port)(?:[-_. ]?name)?`
 	addressKey    = regexp.MustCompile(addressName + `$`)
-	beforeAddress = regexp.MustCompile(`(?:` + addressName + assignment + `|[/@]|tcp\(|:(?:\d+|\*):)$`)
-	afterAddress  = regexp.MustCompile(`^:(?:\d|\*|//)`)
+	beforeAddress = regexp.MustCompile(`(?:` + addressName + assignment + `|[^/]/|@|tcp\(|:(?:\d+|\*):)$`)
+	afterAddress  = regexp.MustCompile(`^:(?:\d+\b|\*|//)`)
 )
 
 // isAddress reports whether a word of a value is a scheme, a host or a database. A database often has the name of its owner.

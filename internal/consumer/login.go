@@ -10,14 +10,12 @@ import (
 	"github.com/mintlog/mintlog/internal/annotation"
 )
 
-// UnrelatedKeys is the annotation of a Secret that lists the keys that are neither checked nor rewritten.
-const UnrelatedKeys = "mintlog.github.io/unrelated-keys"
-
 // DeclareUnrelated is the end of every message that names a key as an obstacle.
 const DeclareUnrelated = "if it is unrelated, list it in the Secret's " + UnrelatedKeys + " annotation"
 
 // UncertainKeyRemedy says what to do about an uncertain key.
-const UncertainKeyRemedy = "write the login in it as user=NAME password=PASSWORD or as a URI, or remove the key; " + DeclareUnrelated
+const UncertainKeyRemedy = "write the login in it as user=NAME password=PASSWORD or as a URI, or list the key in the Secret's " + LoginKeys +
+	" annotation if every word that equals the username is the login; " + DeclareUnrelated
 
 // A Login is a username and its password. An empty part is unknown, and matches nothing.
 type Login struct{ Username, Password string }
@@ -32,6 +30,16 @@ func DataOf(secret *corev1.Secret) Data {
 		if IsStandardKey(key) || !annotation.Lists(secret.Annotations[UnrelatedKeys], key) {
 			data[key] = value
 		}
+	}
+	return data
+}
+
+// DataOfConfigMap returns all keys of a ConfigMap.
+func DataOfConfigMap(configMap *corev1.ConfigMap) Data {
+	data := Data{}
+	maps.Copy(data, configMap.BinaryData)
+	for key, value := range configMap.Data {
+		data[key] = []byte(value)
 	}
 	return data
 }
@@ -58,8 +66,12 @@ type Key struct {
 	Uncertain bool
 	// OtherPassword means that the key has the username with another password, which is taken for another service's login.
 	OtherPassword bool
-	// Word means that the key has a word that equals the username, and is neither a username nor part of an address.
+	// Word means that a plain search still finds the old username in Value, and the user has not declared that harmless.
 	Word bool
+	// Guessed means that a part of the login was replaced although nothing proves that it belongs to this database.
+	Guessed bool
+	// ChecksLogins means that the key is a proxy's list of the logins that it admits.
+	ChecksLogins bool
 }
 
 // HoldsLogin reports whether a client of the key may depend on the login.
@@ -74,19 +86,6 @@ func (keys Keys) Names(condition func(Key) bool) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return !condition(keys[name]) })
 }
 
-// Find returns what each key holds of a login.
-func (d Data) Find(login Login) Keys { return d.Rewrite(login, Login{"username", "password"}) }
-
-// Rewrite returns each key with next in place of old. The rest of each value stays as it is.
-func (d Data) Rewrite(old, next Login) Keys {
-	s := newScan(d, old)
-	keys := Keys{}
-	for key := range d {
-		keys[key] = s.rewrite(key, next)
-	}
-	return keys
-}
-
 // UnidentifiedLogins returns the keys that may hold the login of a Secret that lacks the key username or password. Without
 // those two, nothing tells this database's login from another service's.
 func (d Data) UnidentifiedLogins() (keys []string) {
@@ -94,7 +93,7 @@ func (d Data) UnidentifiedLogins() (keys []string) {
 	if login.Username != "" && login.Password != "" {
 		return nil
 	}
-	s := newScan(d, login)
+	s := newScan(Rules{}, d, login)
 	for _, f := range s.fields {
 		if f.value == foreign && s.mayBeMissingPart(f) {
 			keys = append(keys, f.key)
@@ -108,5 +107,14 @@ func (s *scan) mayBeMissingPart(f field) bool {
 	if s.old.Password == "" {
 		return f.part == passwordPart && !f.token
 	}
-	return f.part == usernamePart && s.partnerOf(f) != foreignPartner
+	return f.part == usernamePart && s.partnerOf(f).kind != foreignPartner
+}
+
+// NamesOtherService reports whether a key is one of two, such as SMTP_USER and SMTP_PASSWORD, whose names suggest no database.
+func (r Rules) NamesOtherService(d Data, key string) bool {
+	s := newScan(r, d, d.Login())
+	return slices.ContainsFunc(s.fields, func(f field) bool {
+		isNamedKey := f.key == key && f.syntax == wholeValue && f.group != ""
+		return isNamedKey && !r.mentionsDatabase(key) && s.partnerOf(f).kind == foreignPartner
+	})
 }

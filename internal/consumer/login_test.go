@@ -22,7 +22,7 @@ func describe(k Key) string {
 	for _, flag := range []struct {
 		word string
 		set  bool
-	}{{"username", k.Username}, {"password", k.Password}, {"uncertain", k.Uncertain}, {"other", k.OtherPassword}, {"word", k.Word}} {
+	}{{"username", k.Username}, {"password", k.Password}, {"uncertain", k.Uncertain}, {"other", k.OtherPassword}, {"word", k.Word && !k.OtherPassword}, {"guessed", k.Guessed}} {
 		if flag.set {
 			words = append(words, flag.word)
 		}
@@ -37,7 +37,7 @@ func TestRewrite(t *testing.T) {
 		{long, "user", "<U>", "username"},
 		{long, "DB_USERNAME", "<U>\n", "username"},
 		{long, "PGUSER", "<U>", "username"},
-		{long, "DB_ROLE", "<U>", "username"},
+		{long, "DB_ROLE", "<U>", "username guessed"},
 		{long, "REDIS_USER", "app", "other"},
 		{long, "SMTP_USER", "app", "other"},
 		{long, "MAIL_USER", "app@example.org", "word"},
@@ -55,14 +55,14 @@ func TestRewrite(t *testing.T) {
 		{long, "k", "jdbc:postgresql://db/app?password=<P>&ssl=true&user=<U>", both},
 		{long, "k", "postgresql://<U>@db/app?password=<P>", both},
 		{long, "k", "postgresql://app@db/app?password=other", "other"},
-		{long, "k", "postgresql://<U>@db/app", "username"},
-		{long, "k", "postgresql://<U>:${DB_PASSWORD}@db/app", "username"},
+		{long, "k", "postgresql://<U>@db/app", "username guessed"},
+		{long, "k", "postgresql://<U>:${DB_PASSWORD}@db/app", "username guessed"},
 		{long, "k", "postgresql://<U>:${password}@db/app", "username"},
 		{long, "k", "redis://app:${REDIS_PASSWORD}@cache", "other"},
 		{long, "k", "redis://app:other@cache", "other"},
-		{long, "k", "[database]\nuser = <U>\npassword = $__env{DB_PASSWORD}", "username"},
-		{long, "k", "[database]\nuser = <U>\npassword = $__file{/etc/secrets/password}", "username"},
-		{long, "k", `"USER": "<U>",` + "\n" + `"PASSWORD": config("DB_PASSWORD"),`, "username"},
+		{long, "k", "[database]\nuser = <U>\npassword = $__env{DB_PASSWORD}", "username guessed"},
+		{long, "k", "[database]\nuser = <U>\npassword = $__file{/etc/secrets/password}", "username guessed"},
+		{long, "k", `"USER": "<U>",` + "\n" + `"PASSWORD": config("DB_PASSWORD"),`, "username guessed"},
 		{long, "k", `"USER": "app",` + "\n" + `"PASSWORD": config("REDIS_PASSWORD"),`, "other"},
 		{long, "k", "user: <U>\npassword: password", "username"},
 		{long, "k", "user: app\npassword: REDIS_PASSWORD", "other"},
@@ -75,26 +75,26 @@ func TestRewrite(t *testing.T) {
 		{long, "k", "amqp://<U>:<P>@a:5672//;amqp://<U>:<P>@b:5672//", both},
 		{long, "k", "a:*:app:<U>:<P>\r\nb:1:app:app:other\n", both + " other"},
 		{long, "k", "<U>:<P>@tcp(app:3306)/app?timeout=5s", both},
-		{long, "k", "DSN=<U>:${PW}@tcp(db)/app", "username"},
+		{long, "k", "DSN=<U>:${PW}@tcp(db)/app", "username guessed"},
 		{long, "k", "dbname=app user=<U> password='<P>'", both},
-		{long, "k", "host=db user=<U> dbname=app", "username"},
+		{long, "k", "host=db user=<U> dbname=app", "username guessed"},
 		{long, "k", "Server=db;Initial Catalog=app;User ID=<U>;Pwd=<P>;", both},
 		{long, "k", "Driver={x};Uid=<U>;Pwd=<P>", both},
 		{long, "k", "Host=db;Username=app;Password=other", "other"},
 		{long, "k", "APP_ENV=production\nDATABASE_URL=postgres://<U>:<P>@db/app\n", both},
 		{long, "k", "DB_USER=<U>\nSMTP_USER=app\nSMTP_PASSWORD=other\nDB_PASSWORD=<P>\n", both + " other"},
-		{long, "k", "spring.datasource.username=<U>\nspring.datasource.password=${DB_PASSWORD}\n", "username"},
+		{long, "k", "spring.datasource.username=<U>\nspring.datasource.password=${DB_PASSWORD}\n", "username guessed"},
 		{long, "k", "production:\n  username: <U>\n  password: <%= ENV['password'] %>\n", "username"},
 		{long, "k", "db:\n  password: \"<P>\"\n  port: 1\n  user: <U>\nsmtp:\n  password: other\n  user: app\n", both + " other"},
-		{long, "k", "db:\n  user: <U>\n  pool:\n    size: 1\n  password: <P>\n", both},
+		{long, "k", "db:\n  user: <U>\n  pool:\n    size: 1\n  password: <P>\n", both + " guessed"},
 		{long, "k", "db:\n  user: app\nredis:\n  password: other\n", uncertain},
-		{long, "k", "db:\n  user: <U>\napi:\n  token: other\n", "username"},
+		{long, "k", "db:\n  user: <U>\napi:\n  token: other\n", "username guessed"},
 		{long, "k", "[db]\nuser = <U>\npassword = <P>\nuid = 1000\n[smtp]\nuser = app\npassword = other\n", both + " other"},
 		{long, "k", `{"db":{"User":"<U>","Password":"<P>"},"smtp":{"User":"app","Password":"other"}}`, both + " other"},
 		{long, "k", "<username><U></username><password><P></password>", both},
 		{long, "k", `define('DB_USER', '<U>'); define('DB_PASSWORD', '<P>');`, both},
 		{long, "k", `"<U>" "<P>"`, both},
-		{long, "k", "PGPASSWORD=<P> psql -U <U> -h db", both},
+		{long, "k", "PGPASSWORD=<P> psql -U <U> -h db", both + " guessed"},
 		{long, "k", "secret: <P>", "password"},
 		{long, "k", `connect("app", host, "PW")`, uncertain},
 		{long, "k", "account: app\npassword: PW", uncertain},
@@ -129,7 +129,7 @@ func TestRewrite(t *testing.T) {
 				"pwd": []byte("/home"), "REDIS_PASSWORD": []byte("other"), "SMTP_TOKEN": []byte("other"), "ADMIN_USER": []byte("root"),
 				"PGPASS": []byte("db:1:app:app:" + c.password),
 			}
-			key := data.Rewrite(data.Login(), Login{"blue", "new"})[c.key]
+			key := Rules{Kind: "Postgres"}.Rewrite(data, data.Login(), Login{"blue", "new"})[c.key]
 			assert.Equal(t, c.holds, describe(key))
 			assert.Equal(t, fill("blue", "new"), string(key.Value))
 		})
@@ -144,7 +144,7 @@ func TestRewriteToALoginThatNeedsEscaping(t *testing.T) {
 		"user=blue password=" + long:        "",
 	} {
 		t.Run(value, func(t *testing.T) {
-			key := Data{"k": []byte(value)}.Rewrite(Login{"blue", long}, Login{"a@b", "c:d"})["k"]
+			key := Rules{}.Rewrite(Data{"k": []byte(value)}, Login{"blue", long}, Login{"a@b", "c:d"})["k"]
 			require.Equal(t, want == "", key.Uncertain)
 			if want != "" {
 				assert.Equal(t, want, string(key.Value))
@@ -159,12 +159,12 @@ func TestFindAnEarlierLogin(t *testing.T) {
 		"its username with the current password": {long, "k", "user=blue password=current", "username"},
 		"its password with the current username": {long, "k", "user=green password=" + long, "password"},
 		"a copy of its username":                 {long, "DB_USER", "blue", "username"},
-		"an unknown password":                    {"", "k", "user=blue", "username"},
+		"an unknown password":                    {"", "k", "user=blue", "username guessed"},
 		"an unknown password, and some other":    {"", "k", "user=blue password=other", "other"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			data := Data{"username": []byte("green"), "password": []byte("current"), "DB_PASSWORD": []byte("current"), c.key: []byte(c.value)}
-			assert.Equal(t, c.holds, describe(data.Find(Login{"blue", c.password})[c.key]))
+			assert.Equal(t, c.holds, describe(Rules{}.Find(data, Login{"blue", c.password})[c.key]))
 		})
 	}
 }
@@ -240,7 +240,7 @@ func TestRewriteEscapedPasswords(t *testing.T) {
 					old.Password += string(alphabet[random.IntN(len(alphabet))])
 				}
 				encoded, decode := encode(old)
-				key := Data{"k": []byte(encoded)}.Rewrite(old, next)["k"]
+				key := Rules{}.Rewrite(Data{"k": []byte(encoded)}, old, next)["k"]
 				require.Equal(t, next, decode(string(key.Value)), "%s: %s", describe(key), encoded)
 			}
 		})

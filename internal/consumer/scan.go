@@ -11,9 +11,10 @@ import (
 type valueKind int
 
 const (
-	foreign  valueKind = iota // a literal that is not part of the login
-	known                     // the old login's
-	indirect                  // empty, a variable, or the value of the key username or password
+	foreign    valueKind = iota // a literal that is not part of the login, or a reference to a key with one
+	known                       // the old login's
+	indirect                    // the value of the key username or password, or a reference to a key with the login
+	unresolved                  // empty, or a variable that is not a key
 )
 
 // minDistinctive is the length from which a password does not occur in other values by coincidence.
@@ -21,6 +22,7 @@ const minDistinctive = 16
 
 // A scan is the search for one login in the data of a Secret.
 type scan struct {
+	Rules
 	data   Data
 	old    Login
 	fields []field
@@ -28,8 +30,8 @@ type scan struct {
 	oldSpelling, currentSpelling map[part]spelling
 }
 
-func newScan(data Data, old Login) *scan {
-	s := &scan{data: data, old: old, oldSpelling: old.spellings(), currentSpelling: data.Login().spellings()}
+func newScan(rules Rules, data Data, old Login) *scan {
+	s := &scan{Rules: rules, data: data, old: old, oldSpelling: old.spellings(), currentSpelling: data.Login().spellings()}
 	for key := range data {
 		s.addFields(key)
 	}
@@ -99,29 +101,48 @@ func wholeWords(text string, word spelling) []span {
 	})
 }
 
+// wrapper matches what a format can put between a name and its value: braces, further quotes, a line break, CDATA, and YAML's
+// block scalars, tags and anchors.
+var wrapper = regexp.MustCompile(`^(?:[{` + "`" + `]|""|''|<!\[CDATA\[|(?:[>|][+-]?)?\s+|[!&]+\w+[ \t]+)` + quote)
+
 // classify sets the kind of a field's value, and the span of a known one.
 func (s *scan) classify(f field, text string) field {
+	var starts []int
 	for start := f.start; start >= f.start-f.padding; start-- {
-		length, isOld := f.match(text[start:], s.oldSpelling[f.part])
-		if isOld && f.token {
+		starts = append(starts, start)
+	}
+	if f.syntax == namedValue {
+		starts = append(starts, f.start+len(wrapper.FindString(text[f.start:])))
+	}
+	for _, start := range starts {
+		length, isOld := s.match(f, text[start:], s.oldSpelling[f.part])
+		if isOld && f.token && !s.distinctive() {
 			f.value = indirect
 			return f
 		}
 		if isOld {
-			f.value, f.start, f.end = known, start, start+length
+			f.value, f.literal, f.start, f.end = known, true, start, start+length
 			return f
 		}
 	}
-	if _, isCurrent := f.match(text[f.start:], s.currentSpelling[f.part]); isCurrent || s.refersToLogin(f, text[f.start:]) {
-		f.value = indirect
+	f.value = s.kindOfReference(f, text[f.start:])
+	for _, start := range starts {
+		if _, isCurrent := s.match(f, text[start:], s.currentSpelling[f.part]); isCurrent {
+			f.value, f.literal = indirect, true
+		}
 	}
 	return f
 }
 
-// match returns the length of a username or a password, if that is the whole value of the field.
-func (f field) match(text string, value spelling) (length int, found bool) {
+// match returns the length of a username or a password, if that is the whole value of the field. Where every word is the
+// login, a username may have a suffix, as in NAME@SERVER.
+func (s *scan) match(f field, text string, value spelling) (length int, found bool) {
+	end := f.syntax.end(f.part)
+	if f.part == usernamePart && s.replacesEveryWord(f.key) {
+		end = endOfName
+	}
 	for _, length := range slices.Backward(value.lengths(text)) {
-		if f.syntax.end(f.part).MatchString(text[length:]) {
+		if end.MatchString(text[length:]) {
 			return length, true
 		}
 	}
@@ -133,82 +154,53 @@ var (
 	// variable matches the ways in which shells, templates and frameworks take a value from elsewhere.
 	variable = regexp.MustCompile(`^(?:\$[{(]|\$[A-Z_]+\b|\{\{|<%|%\(|%env|#\{|!env|file:|/[a-z]+/|ENV\b|os\.|process\.env|(?:get)?env\()[^\n@;]*`)
 	// call matches the others: any function, lookup or interpolation.
-	call      = regexp.MustCompile(`^[\w.:$]+[({\[][^\n;]*[)}\]]`)
-	name      = regexp.MustCompile(`[\w-]+`)
-	firstWord = regexp.MustCompile(`^[\w-]+`)
+	call           = regexp.MustCompile(`^[\w.:$]+[({\[][^\n;]*[)}\]]`)
+	endOfReference = regexp.MustCompile(`[)}\]]|</|["'],|\s[\w-]+=|$`)
+	name           = regexp.MustCompile(`[\w-]+`)
+	firstWord      = regexp.MustCompile(`^[\w-]+`)
 )
 
-// refersToLogin reports whether a field takes its value from elsewhere, and not from another secret of the same Secret.
-func (s *scan) refersToLogin(f field, text string) bool {
-	if f.syntax == wholeValue { // such as PGPASS, whose value is a line with the password
-		return text == "" || s.containsPassword(text)
+// kindOfReference says whose value a field has that does not hold the login itself.
+func (s *scan) kindOfReference(f field, text string) valueKind {
+	switch {
+	case text == "":
+		return unresolved
+	case f.syntax == wholeValue && s.containsPassword(text): // such as PGPASS, whose value is a line with the password
+		return indirect
+	case f.syntax == wholeValue:
+		return foreign
 	}
 	reference := cmp.Or(variable.FindString(text), call.FindString(text))
 	if _, isKey := s.data[firstWord.FindString(text)]; isKey {
 		reference = cmp.Or(reference, firstWord.FindString(text))
 	}
-	if reference == "" {
-		return emptyValue.MatchString(text)
+	if reference == "" && !emptyValue.MatchString(text) {
+		return foreign
 	}
-	for _, key := range name.FindAllString(reference, -1) {
-		if _, isKey := s.data[key]; isKey {
-			value := s.data.text(key)
-			return value == s.old.part(f.part) || value == s.data.Login().part(f.part)
+	reference = reference[:endOfReference.FindStringIndex(reference)[0]]
+	names := name.FindAllString(reference, -1)
+	for _, key := range names {
+		if _, isKey := s.data[key]; !isKey {
+			continue
 		}
+		isQualified := len(names) > 2 || strings.ContainsAny(reference, "./:")
+		if IsStandardKey(key) && isQualified { // ${smtp.password} is not the key password
+			continue
+		}
+		if s.holds(key, f.part) {
+			return indirect
+		}
+		return foreign
 	}
-	return true
+	return unresolved
+}
+
+// holds reports whether the whole value of a key is one part of the old login, or of the current one.
+func (s *scan) holds(key string, p part) bool {
+	value := s.data.text(key)
+	return value == s.old.part(p) || value == s.data.Login().part(p)
 }
 
 func (s *scan) containsPassword(text string) bool {
 	return s.old.Password != "" && strings.HasSuffix(text, ":"+s.old.Password)
-}
-
-// A partner is what the other half of a field's login is.
-type partner int
-
-const (
-	noPartner partner = iota
-	ownPartner
-	foreignPartner
-	unclearPartner
-)
-
-// partnerOf looks for the other half of a field's login, in ever wider surroundings.
-func (s *scan) partnerOf(f field) partner {
-	if f.syntax == wholeValue {
-		siblings := s.partnerAmong(f, func(other field) bool { return other.syntax == wholeValue })
-		if siblings == unclearPartner {
-			return ownPartner
-		}
-		return siblings
-	}
-	inKey := func(other field) bool { return other.key == f.key && other.syntax != wholeValue }
-	inSection := func(other field) bool { return inKey(other) && other.section == f.section }
-	inLine := func(other field) bool { return inSection(other) && other.line == f.line }
-	if near := cmp.Or(s.partnerAmong(f, inLine), s.partnerAmong(f, inSection)); near != noPartner {
-		return near
-	}
-	far := s.partnerAmong(f, inKey)
-	if far == foreignPartner && f.group == "" { // nothing says that the two belong together
-		return unclearPartner
-	}
-	return far
-}
-
-func (s *scan) partnerAmong(f field, isNear func(field) bool) partner {
-	result := noPartner
-	for _, other := range s.fields {
-		if other.part == f.part || other.group != f.group || !isNear(other) {
-			continue
-		}
-		kind := ownPartner
-		if other.value == foreign {
-			kind = foreignPartner
-		}
-		if result != noPartner && result != kind {
-			return unclearPartner
-		}
-		result = kind
-	}
-	return result
 }

@@ -1,7 +1,6 @@
 package consumer
 
 import (
-	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
@@ -83,15 +82,4 @@ func (s spelling) findAll(text string) (spans []span) {
 		}
 	}
 	return spans
-}
-
-// containsBase64 reports whether a text has a password in base64, wherever that starts within the encoded bytes.
-func containsBase64(text, password string) bool {
-	for offset := range 3 {
-		wholeGroups := (len(password) - offset) / 3 * 3
-		if strings.Contains(text, base64.StdEncoding.EncodeToString([]byte(password[offset:offset+wholeGroups]))) {
-			return true
-		}
-	}
-	return false
 }

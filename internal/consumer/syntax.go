@@ -17,10 +17,11 @@ func endsAt(characters string) *regexp.Regexp {
 	return regexp.MustCompile(`^(?:$|[` + characters + `])`)
 }
 
-const delimiters = `\s"';&,<)}\]\\`
+const delimiters = `\s"';&,<)}\]\\` + "`"
 
 var (
 	endOfValue = regexp.MustCompile(`^$`)
+	endOfName  = regexp.MustCompile(`^(?:$|[^\w-])`)
 	anywhere   = regexp.MustCompile(`^`)
 
 	wholeValue   = &syntax{endOfValue, endOfValue, func(value string) string { return value }}

@@ -16,6 +16,11 @@ func podSpec(t *testing.T, text string) *corev1.PodSpec {
 	return &spec
 }
 
+// settingsOf resolves a pod that may read none of the objects that it references.
+func settingsOf(t *testing.T, spec string) *Settings {
+	return SettingsOf(&corev1.PodTemplateSpec{Spec: *podSpec(t, spec)}, func(Source) (Data, bool) { return nil, false })
+}
+
 func variableFrom(secret, key string) string {
 	return fmt.Sprintf("{valueFrom: {secretKeyRef: {name: %s, key: %s}}}", secret, key)
 }
@@ -31,7 +36,7 @@ func TestUsage(t *testing.T) {
 		"containers: [{env: [" + username + "," + password + "]}]":                                                          pinned,
 		"containers: [{name: a, env: [" + password + "]}]":                                                                  onlyPassword,
 		"containers: [{name: a, env: [" + password + "]}, {env: [" + username + "," + password + "]}]":                      onlyPassword,
-		"containers: [{name: a, env: [" + username + "]}]":                                                                  {Pinned: true, Unpaired: a},
+		"containers: [{name: a, env: [" + username + "]}]":                                                                  {Pinned: true, Unpaired: a, OnlyUsername: a},
 		"containers: [{name: a, env: [" + password + "," + variableFrom("db", "uri") + "]}]":                                {Pinned: true, Unpaired: a},
 		"containers: [{env: [" + variableFrom("db", "uri") + "]}]":                                                          pinned,
 		"containers: [{env: [" + variableFrom("db", "host") + "]}]":                                                         {OtherKeys: []string{"host"}},
@@ -70,21 +75,22 @@ func TestMayHaveOtherLogin(t *testing.T) {
 		`{env: [{name: URL, value: "postgres://app:secret@db"}]}`: true,
 	} {
 		t.Run(container, func(t *testing.T) {
-			assert.Equal(t, want, MayHaveOtherLogin(podSpec(t, "containers: ["+container+"]"), "db"))
+			assert.Equal(t, want, settingsOf(t, "containers: ["+container+"]").MayHaveOtherLogin("db", []string{"blue", "green"}))
 		})
 	}
 }
 
 func TestFixedUsernames(t *testing.T) {
 	for variables, fixed := range map[string]bool{
-		"{name: PGUSER, value: blue}":                                  true,
-		`{name: URL, value: "postgres://green:$(password)@db/orders"}`: true,
-		"{name: PGUSER, value: $(username)}":                           false,
-		"{name: COLOR, value: blue}":                                   false,
+		"{name: PGUSER, value: blue}":                                 true,
+		`{name: URL, value: "postgres://blue:$(password)@db/orders"}`: true,
+		"{name: PGUSER, value: $(username)}":                          false,
+		"{name: COLOR, value: blue}":                                  false,
 		"{name: SMTP_USER, value: blue}, {name: SMTP_PASSWORD, valueFrom: {secretKeyRef: {name: mail, key: password}}}": false,
 	} {
 		t.Run(variables, func(t *testing.T) {
-			assert.Equal(t, fixed, len(FixedUsernames(podSpec(t, "containers: [{env: ["+variables+"]}]"), []string{"blue", "green"})) > 0)
+			settings := settingsOf(t, "containers: [{env: ["+variables+"]}]")
+			assert.Equal(t, fixed, len(settings.FixedUsernames("db", Rules{}, Login{Username: "blue"})) > 0)
 		})
 	}
 }
@@ -120,11 +126,12 @@ func TestWriter(t *testing.T) {
 		"": "",
 		"ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: a}]":                              "",
 		"ownerReferences: [{kind: SealedSecret, name: a, controller: true}]":                               "the SealedSecret a",
-		"ownerReferences: [{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultStaticSecret, name: a}]": "the VaultStaticSecret a",
+		"ownerReferences: [{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultStaticSecret, name: a}]": "",
 		"labels: {app.kubernetes.io/managed-by: hashicorp-vso}":                                            "the Vault Secrets Operator",
 		`labels: {secrets-store.csi.k8s.io/managed: "true"}`:                                               "the Secrets Store CSI driver",
 		"annotations: {reconcile.external-secrets.io/data-hash: abc}":                                      "the External Secrets Operator",
-		externalSecret:      "the External Secrets Operator",
+		externalSecret:      "",
+		merged("type"):      "",
 		merged("password"):  "the External Secrets Operator",
 		merged("API_TOKEN"): "",
 	} {

@@ -19,6 +19,7 @@ type Workload struct {
 		Replicas       int32                            `json:"replicas"`
 		Paused         bool                             `json:"paused"`
 		Template       corev1.PodTemplateSpec           `json:"template"`
+		Strategy       appsv1.DeploymentStrategy        `json:"strategy"`
 		UpdateStrategy appsv1.StatefulSetUpdateStrategy `json:"updateStrategy"`
 	} `json:"spec"`
 	Status struct {
@@ -44,6 +45,14 @@ func (w *Workload) Manual() bool {
 	}
 	rolling := strategy.RollingUpdate
 	return rolling != nil && rolling.Partition != nil && *rolling.Partition > 0
+}
+
+// StopsDuringRestart reports whether a restart ends the last old pod before it starts a new one.
+func (w *Workload) StopsDuringRestart() bool {
+	if w.Kind == "StatefulSet" {
+		return w.Spec.Replicas == 1
+	}
+	return w.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType && w.Spec.Replicas > 0
 }
 
 // Rollout returns why the rollout is incomplete, or "", and whether it has exceeded its progress deadline.

@@ -2,6 +2,8 @@ package consumer
 
 import (
 	"bytes"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,15 +13,59 @@ import (
 	"github.com/mintlog/mintlog/internal/annotation"
 )
 
-// Writer names the controller that would put an earlier login back into a Secret, or returns "".
+// IgnoredWriters is the annotation of a Secret that lists the Name of each Sign that is known to be harmless.
+const IgnoredWriters = "mintlog.github.io/ignored-writers"
+
+// A Sign suggests that something else writes or copies a Secret.
+type Sign struct {
+	Name        string
+	Description string // a clause about the Secret
+}
+
+// synchronization matches the labels and annotations of tools that fill or copy Secrets. They outlast the managed fields,
+// which a restore replaces.
+var synchronization = regexp.MustCompile(`(?i)secret.*/|/.*(?:clone|sync$)`)
+
+// Signs returns what the Secret shows of other writers, except those that it declares harmless.
+func Signs(secret *corev1.Secret) (signs []Sign) {
+	add := func(name, description string) {
+		sign := Sign{name, description}
+		if !annotation.Lists(secret.Annotations[IgnoredWriters], name) && !slices.Contains(signs, sign) {
+			signs = append(signs, sign)
+		}
+	}
+	for _, entry := range secret.ManagedFields {
+		if !isPersonOrMintlog(entry.Manager) {
+			add(entry.Manager, `was also written by "`+entry.Manager+`"`)
+		}
+	}
+	for _, owner := range secret.OwnerReferences {
+		add(owner.Kind+"/"+owner.Name, "is owned by the "+owner.Kind+" "+owner.Name)
+	}
+	for _, metadata := range []map[string]string{secret.Labels, secret.Annotations} {
+		for _, key := range slices.Sorted(maps.Keys(metadata)) {
+			if synchronization.MatchString(key) {
+				add(key, "is marked with "+key)
+			}
+		}
+	}
+	if annotation.Copied(secret.Annotations) {
+		add("copies", "is marked for copying to other namespaces")
+	}
+	return signs
+}
+
+// isPersonOrMintlog reports whether a field manager writes only when it is run. kube-apiserver gives the fields that predate
+// its records to before-first-apply.
+func isPersonOrMintlog(manager string) bool {
+	program, _, _ := strings.Cut(manager, "-")
+	return program == "kubectl" || program == "mintlog" || manager == "before-first-apply"
+}
+
+// Writer names the controller that is known to put an earlier login back into a Secret, or returns "".
 func Writer(secret *corev1.Secret) string {
 	if owner := metav1.GetControllerOf(secret); owner != nil {
 		return "the " + owner.Kind + " " + owner.Name
-	}
-	for _, owner := range secret.OwnerReferences {
-		if strings.HasPrefix(owner.APIVersion, "secrets.hashicorp.com/") {
-			return "the " + owner.Kind + " " + owner.Name
-		}
 	}
 	switch {
 	case annotation.IsCopy(secret.Annotations):
@@ -28,31 +74,32 @@ func Writer(secret *corev1.Secret) string {
 		return "the Vault Secrets Operator"
 	case secret.Labels["secrets-store.csi.k8s.io/managed"] == "true":
 		return "the Secrets Store CSI driver"
-	case hasExternalSecretsMark(secret) && !mergesOtherKeys(secret):
+	case externalSecretsWritesLogin(secret):
 		return "the External Secrets Operator"
 	}
 	return ""
 }
 
-func hasExternalSecretsMark(secret *corev1.Secret) bool {
+// externalSecretsWritesLogin is false if the managed fields show that the operator only merges other keys.
+func externalSecretsWritesLogin(secret *corev1.Secret) bool {
 	const prefix = "reconcile.external-secrets.io/"
-	return secret.Labels[prefix+"managed"] == "true" || secret.Annotations[prefix+"data-hash"] != ""
-}
-
-// mergesOtherKeys reports whether the managed fields show that External Secrets writes only keys without the login.
-func mergesOtherKeys(secret *corev1.Secret) bool {
+	hasSynced := secret.Annotations[prefix+"data-hash"] != ""
+	if !hasSynced && secret.Labels[prefix+"managed"] != "true" {
+		return false
+	}
 	data := DataOf(secret)
-	loginKeys := data.Find(data.Login()).Names(Key.HoldsLogin)
+	loginKeys := Rules{}.Find(data, data.Login()).Names(Key.HoldsLogin)
 	merges := false
 	for _, entry := range secret.ManagedFields {
 		if !strings.Contains(entry.Manager, "external-secrets") || entry.FieldsV1 == nil {
 			continue
 		}
 		owns := func(field string) bool { return bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:`+field+`"`)) }
-		if slices.ContainsFunc(loginKeys, owns) {
-			return false
+		createdIt := len(loginKeys) == 0 && owns("type") // it replaces such a Secret as a whole
+		if createdIt || slices.ContainsFunc(loginKeys, owns) {
+			return true
 		}
 		merges = merges || owns("data")
 	}
-	return merges && len(loginKeys) > 0 // a Secret that it has filled alone is replaced as a whole
+	return hasSynced && !merges
 }

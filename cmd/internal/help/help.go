@@ -18,7 +18,7 @@ const defaultWidth = 80
 
 // commonFlags come first, in this order.
 var commonFlags = []string{
-	"namespace", "all-namespaces", "since", "until", "by", "log", "to-secret", "restart", "every", "wait-for-sessions", "leaked",
+	"namespace", "all-namespaces", "since", "until", "by", "log", "to-secret", "restart", "every", "leaked",
 	"output", "to-file", "yes", "strict", "follow",
 }
 

@@ -81,7 +81,7 @@ func newAdopt(c *connection) *cobra.Command {
 
 var (
 	clusterArgument = regexp.MustCompile(`^clusters?(?:\.postgresql\.cnpg\.io)?/([a-z](?:[a-z0-9-]*[a-z0-9])?)$`)
-	loginName       = regexp.MustCompile(`^[a-z][a-z0-9]{0,62}$`)
+	loginName       = regexp.MustCompile(`^[a-z]([a-z0-9_]{0,61}[a-z0-9])?$`)
 )
 
 func (f *adoptFlags) parse(args []string) error {
@@ -105,7 +105,7 @@ func (f *adoptFlags) parse(args []string) error {
 	case r.Every != "" && (err != nil || time.Duration(every) < time.Hour):
 		return usage("--every must be a duration of at least 1h, such as 30d, not %q", r.Every)
 	case len(f.logins) != 2 || f.logins[0] == f.logins[1] || invalidLogin:
-		return usage("--logins must be two different names of lowercase letters and digits")
+		return usage("--logins must be two different names of lowercase letters, digits and inner underscores")
 	case len(validation.IsDNS1123Subdomain(r.Secret)) > 0 || strings.HasSuffix(r.Secret, ".account"):
 		return usage("--to-secret must be a Secret name that does not end in .account, not %q", r.Secret)
 	case f.dryRun != "none" && f.dryRun != "server":

@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 	"github.com/mintlog/mintlog/cmd/internal/plugin/login"
 	"github.com/mintlog/mintlog/cmd/printable"
+	"github.com/mintlog/mintlog/internal/switching"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation"
@@ -34,11 +35,14 @@ Other keys that hold the login are rewritten too: copies, connection strings and
 configuration files. If a key or a container would keep a part of the old login,
 the command changes nothing.
 
-With --wait-for-sessions, the database has the last word: the old login is not
-revoked while it has a connection, wherever that client runs.
+With --strict, the command acts only on proof. It stops if a key may keep a part
+of the login, something else writes the Secret, a container may get a fixed
+username, or the new login lacks a privilege of the old one. Without the flag,
+those doubts are warnings. It also watches the database's connections, and
+revokes only once the old login has been quiet and the clients use the new one.
 
 It refuses to mint or revoke a login that a running pod took from the Secret at
-startup. With --strict-pods that includes every pod that mounts the Secret. A pod
+startup. With --strict that includes every pod that mounts the Secret. A pod
 that keeps no login can say so with the annotation
 mintlog.github.io/keeps-no-login=SECRET.
 
@@ -70,8 +74,8 @@ func newSwitch(c *connection) *cobra.Command {
 		Short: "Rotate between two logins without an outage",
 		Long:  switchHelp,
 		Example: `  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart deploy/orders
-  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --strict-pods --if-older 30d
-  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --address orders-rw --wait-for-sessions
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --address orders-rw --strict
+  kubectl credentials switch orders.blue orders.green --to-secret orders-db --restart auto --address orders-rw --strict --if-older 30d
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --leaked orders.green
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --target-namespace apps --restart auto
   kubectl credentials switch orders.blue orders.green --to-secret orders-db --uri postgresql://orders-rw/orders --dry-run`,
@@ -98,8 +102,10 @@ func newSwitch(c *connection) *cobra.Command {
 	flags.StringSliceVar(&s.restart, "restart", nil, "Workload that uses the Secret: deploy/NAME, sts/NAME or ds/NAME. Repeat for each one, or use auto to find them from the running pods.")
 	flags.BoolVar(&s.options.Abort, "abort", false, "Return an unfinished switch to the previous login.")
 	flags.StringVar(&s.options.Leaked, "leaked", "", "Move all clients off this credential and revoke it, even if pods that cannot be restarted lose their login. Implies --restart auto.")
-	flags.BoolVar(&s.options.StrictPods, "strict-pods", false, "Assume that pods which mount the Secret do not reload it, unless they are annotated. Recommended.")
-	flags.BoolVar(&s.options.WaitForSessions, "wait-for-sessions", false, "Revoke the old login only once the database shows no connection of it. Requires --address, and PostgreSQL, MySQL or MariaDB. Recommended.")
+	flags.BoolVar(&s.options.Strict, "strict", false, "Stop at any doubt, and revoke only once the database shows that the clients have moved. Requires --address. Recommended.")
+	flags.DurationVar(&s.options.QuietPeriod, "quiet-period", time.Minute, "How long the old login must have no connection before it is revoked. Raise it for clients that connect less often.")
+	flags.BoolVar(&s.options.StrictPods, "strict-pods", false, "Assume that pods which mount the Secret do not reload it, unless they are annotated. Included in --strict.")
+	flags.BoolVar(&s.options.WaitForSessions, "wait-for-sessions", false, "Revoke the old login only once the database shows no connection of it. Requires --address, and PostgreSQL, MySQL or MariaDB. Included in --strict.")
 	flags.StringVar(&s.ifOlder, "if-older", "", "Switch only if the password in the Secret is older than this, such as 12h or 30d. All checks run either way.")
 	flags.StringVar(&s.options.Idle, "idle", "", "Confirm that this credential has no clients, if the command cannot tell.")
 	flags.Var(cli.Text{Value: &s.uri, Check: s.noteURI}, "uri", "Add this connection URI, with the username and password inserted. Later switches update it without this flag.")
@@ -146,8 +152,15 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 		return usage("--leaked must not be empty")
 	case o.WaitForSessions && s.login.Address == "":
 		return usage("--wait-for-sessions requires --address")
+	case o.Strict && s.login.Address == "":
+		return usage("--strict requires --address")
+	case given("quiet-period") && !o.Strict && !o.WaitForSessions:
+		return usage("--quiet-period requires --strict")
 	case given("uri-key") && !given("uri"):
 		return usage("--uri-key requires --uri")
+	}
+	if err := s.checkQuietPeriod(given("quiet-period")); err != nil {
+		return err
 	}
 	if err := s.target.check(cmd.Flags()); err != nil {
 		return err
@@ -184,43 +197,28 @@ func (s *switchFlags) parse(cmd *cobra.Command, args []string) error {
 	if s.login.Given() == "" {
 		return nil
 	}
-	o.LoginCheck, o.RefusalCheck = s.check(login.Account.WaitAccepted), s.check(login.Account.WaitRefused)
-	o.TryLogin, o.SessionCheck = s.tryLogin, s.sessionCheck
+	o.Hooks.OpenEngine = s.openEngine
 	return invalidLoginFlags(s.login.Validate())
 }
 
-func (s *switchFlags) tryLogin(ctx context.Context, spec v1alpha1.CredentialSpec, password string) (bool, error) {
-	account, err := s.login.Account(spec)
-	if err != nil {
-		return false, invalidLoginFlags(err)
+// checkQuietPeriod refuses a period that no run could complete, because each run starts it again.
+func (s *switchFlags) checkQuietPeriod(given bool) error {
+	period := s.options.QuietPeriod
+	if period <= 0 {
+		return usage("--quiet-period must be positive")
 	}
-	return account.Try(ctx, password)
+	if given && period >= s.timeout {
+		return usage("--quiet-period must be shorter than --timeout")
+	}
+	return nil
 }
 
-func (s *switchFlags) sessionCheck(spec v1alpha1.CredentialSpec) (rotation.SessionFunc, error) {
-	account, err := s.login.Account(spec)
+func (s *switchFlags) openEngine(kind, format string) (switching.Engine, error) {
+	account, err := s.login.Account(v1alpha1.CredentialSpec{Application: v1alpha1.ApplicationReference{Kind: kind}, Format: format})
 	if err != nil {
 		return nil, invalidLoginFlags(err)
 	}
-	lister, err := login.NewSessionLister(*account)
-	if err != nil {
-		return nil, usage("--wait-for-sessions: %s", err)
-	}
-	return lister.List, nil
-}
-
-type loginWait func(account login.Account, ctx context.Context, password string, progress func(string)) error
-
-// check adapts a wait to rotation.Options.
-func (s *switchFlags) check(wait loginWait) func(v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
-	progress := func(pending string) { s.options.Progress("Waiting: " + pending + ".") }
-	return func(spec v1alpha1.CredentialSpec) (rotation.LoginFunc, error) {
-		account, err := s.login.Account(spec)
-		if err != nil {
-			return nil, invalidLoginFlags(err)
-		}
-		return func(ctx context.Context, password string) error { return wait(*account, ctx, password, progress) }, nil
-	}
+	return login.NewDatabase(*account), nil
 }
 
 func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
@@ -231,11 +229,11 @@ func (s *switchFlags) run(ctx context.Context, c *client, t terminal) error {
 	}
 	hint := "Nothing was changed."
 	s.options.Namespace = c.namespace
-	s.options.Progress = func(line string) {
-		if !strings.HasPrefix(line, "Waiting:") && !strings.HasPrefix(line, "Warning:") { // these can precede the first step
+	s.options.Hooks.Report = func(event switching.Event) {
+		if event.Underway {
 			hint = "The switch is unfinished. Run the same command again to resume it."
 		}
-		fmt.Fprintln(t.err, printable.Escape(line))
+		fmt.Fprintln(t.err, printable.Escape(event.String()))
 	}
 	err := rotation.Switch(ctx, c.config, s.options)
 	if err == nil {
@@ -282,7 +280,7 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 	if unlisted && s.ifOlder != "" && s.options.TargetConfig == nil {
 		cluster, first, _ := strings.Cut(s.options.Credentials[0], ".")
 		_, second, _ := strings.Cut(s.options.Credentials[1], ".")
-		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, TargetNamespace: s.target.namespace, Logins: [2]string{first, second}}
+		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, TargetNamespace: s.target.namespace, Logins: [2]string{roleOf(first), roleOf(second)}}
 		f.hint += "\nIf adopt created this schedule, add the workload with: " + adoptCommand(c, request, "--every", s.ifOlder)
 	}
 	if errors.Is(err, api.ErrEngineUnknown) {
@@ -290,3 +288,6 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 	}
 	return f
 }
+
+// roleOf returns the role for which adopt has created an account.
+func roleOf(account string) string { return strings.ReplaceAll(account, "-", "_") }

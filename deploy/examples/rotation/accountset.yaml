@@ -5,7 +5,7 @@ metadata:
   name: orders
   annotations:
     # Lets mintlog report an overdue rotation. Keep it in sync with the CronJob.
-    mintlog.github.io/rotations: '[{"credentials": ["orders.blue", "orders.green"], "secret": "orders-db", "every": "30d"}]'
+    mintlog.github.io/rotations: '[{"credentials": ["orders.orders-blue", "orders.orders-green"], "secret": "orders-db", "every": "30d"}]'
 spec:
   kind: Postgres
-  users: {blue: {}, green: {}}
+  users: {orders_blue: {}, orders_green: {}}

@@ -5,10 +5,10 @@ metadata:
   name: orders
   annotations:
     # Lets mintlog report an overdue rotation. Keep it in sync with the CronJob.
-    mintlog.github.io/rotations: '[{"credentials": ["orders.blue", "orders.green"], "secret": "orders-db", "every": "30d"}]'
+    mintlog.github.io/rotations: '[{"credentials": ["orders.orders-blue", "orders.orders-green"], "secret": "orders-db", "every": "30d"}]'
 spec:
   kind: Postgres
-  users: {blue: {}, green: {}}
+  users: {orders_blue: {}, orders_green: {}}
 ---
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
@@ -24,13 +24,14 @@ spec:
       # Both logins act as orders_owner, so each can use the tables that the other creates.
       postInitApplicationSQL:
         - CREATE ROLE orders_owner NOLOGIN
-        - GRANT CONNECT ON DATABASE orders TO orders_owner # CloudNativePG 1.31 revokes it from PUBLIC
+        # Migrations need CREATE for schemas and extensions. CloudNativePG 1.31 revokes CONNECT from PUBLIC.
+        - GRANT ALL ON DATABASE orders TO orders_owner
         - GRANT ALL ON SCHEMA public TO orders_owner
-        - CREATE ROLE blue LOGIN IN ROLE orders_owner
-        - CREATE ROLE green LOGIN IN ROLE orders_owner
-        - ALTER ROLE blue SET role = orders_owner
-        - ALTER ROLE green SET role = orders_owner
+        - CREATE ROLE orders_blue LOGIN IN ROLE orders_owner
+        - CREATE ROLE orders_green LOGIN IN ROLE orders_owner
+        - ALTER ROLE orders_blue SET role = orders_owner
+        - ALTER ROLE orders_green SET role = orders_owner
   managed:
     roles:
-      - {name: blue, login: true, inRoles: [orders_owner], passwordSecret: {name: orders.blue.account}}
-      - {name: green, login: true, inRoles: [orders_owner], passwordSecret: {name: orders.green.account}}
+      - {name: orders_blue, login: true, inRoles: [orders_owner], passwordSecret: {name: orders.orders-blue.account}}
+      - {name: orders_green, login: true, inRoles: [orders_owner], passwordSecret: {name: orders.orders-green.account}}

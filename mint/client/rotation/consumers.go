@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -39,56 +40,42 @@ func terminated(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-// A podUsage is how a pod, or a pod template, reads the target Secret.
-type podUsage struct {
-	consumer.Usage
-	reads      map[string][]consumer.Read // by Secret
-	otherLogin bool
-}
-
-func (o Options) usageOf(meta *metav1.ObjectMeta, spec *corev1.PodSpec, target layout) podUsage {
-	use := podUsage{reads: consumer.ReadsBySecret(consumer.References(spec)), otherLogin: consumer.MayHaveOtherLogin(spec, o.Secret)}
-	if annotation.Lists(meta.Annotations[annotation.ReadsLogin], o.Secret) {
-		use.reads[o.Secret] = append(use.reads[o.Secret], consumer.Read{Key: consumer.AllKeys})
-	}
-	reads := use.reads[o.Secret]
-	use.Usage = target.keys.Usage(reads)
-	readsAllKeys := slices.ContainsFunc(reads, func(read consumer.Read) bool { return read.Key == consumer.AllKeys })
-	if readsAllKeys && target.readConfigMap != nil && !target.namesUsername() {
-		spec = consumer.WithConfigMaps(spec, target.readConfigMap)
-	}
-	for _, container := range consumer.FixedUsernames(spec, target.usernames) {
-		if readsNoSingleKey(container, reads) {
-			use.OnlyPassword = append(use.OnlyPassword, container)
+// withoutEndedContainers returns a pod without the containers that will not run again. They hold no login, even if a sidecar
+// keeps the pod running. Init containers stay, because they may have passed it on.
+func withoutEndedContainers(pod *corev1.Pod) *corev1.PodTemplateSpec {
+	hasEnded := func(c corev1.Container) bool {
+		i := slices.IndexFunc(pod.Status.ContainerStatuses, func(status corev1.ContainerStatus) bool { return status.Name == c.Name })
+		if i < 0 || c.RestartPolicy != nil || pod.Status.ContainerStatuses[i].State.Terminated == nil {
+			return false
 		}
+		if pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure {
+			return pod.Status.ContainerStatuses[i].State.Terminated.ExitCode == 0
+		}
+		return pod.Spec.RestartPolicy == corev1.RestartPolicyNever
 	}
-	return use
+	running := &corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}
+	running.Spec.Containers = slices.DeleteFunc(slices.Clone(pod.Spec.Containers), hasEnded)
+	return running
 }
 
-// configMapData reads each ConfigMap once. That permission is optional, so any failure gives no data.
-func (s *switcher) configMapData(ctx context.Context, name string) map[string]string {
-	data, wasRead := s.configMapsRead[name]
-	if wasRead {
-		return data
+// noteAddresses remembers where a client ran. A pod in its node's network has the address of other clients too.
+func (s *switcher) noteAddresses(pod *corev1.Pod) {
+	if pod.Spec.HostNetwork {
+		return
 	}
-	if configMap, err := s.configMaps.Get(ctx, name, metav1.GetOptions{}); err == nil {
-		data = configMap.Data
+	s.podAddresses[pod.UID] = nil
+	for _, address := range pod.Status.PodIPs {
+		s.podAddresses[pod.UID] = append(s.podAddresses[pod.UID], address.IP)
 	}
-	s.configMapsRead[name] = data
-	return data
 }
 
-// readsNoSingleKey reports whether a container reads the Secret as a whole, or may read it through the API.
-func readsNoSingleKey(container string, reads []consumer.Read) bool {
-	hasAllKeys := func(read consumer.Read) bool {
-		applies := read.Container == container || read.Container == "" // the annotation names no container
-		return applies && read.Key == consumer.AllKeys
+// endedPodAddresses returns the addresses of the clients that this run has seen end, unless another pod has them now.
+func (s *switcher) endedPodAddresses(seen *observation) sets.Set[string] {
+	ended := sets.New[string]()
+	for _, addresses := range s.podAddresses {
+		ended.Insert(addresses...)
 	}
-	return len(reads) == 0 || slices.ContainsFunc(reads, hasAllKeys)
-}
-
-func (u podUsage) containers() planner.Containers {
-	return planner.Containers{OnlyPassword: u.OnlyPassword, Unpaired: u.Unpaired}
+	return ended.Difference(seen.podAddresses)
 }
 
 // noteReads adds the keys that a pod spec reads from the target Secret.
@@ -133,6 +120,12 @@ func (s *switcher) observePods(ctx context.Context, seen *observation) error {
 			p := s.podOf(pod, seen.layout)
 			p.AfterWrite = s.podsAtWrite != nil && !s.podsAtWrite.Has(pod.UID)
 			seen.Pods = append(seen.Pods, p)
+			for _, address := range pod.Status.PodIPs {
+				seen.podAddresses.Insert(address.IP)
+			}
+			if p.Access != planner.NoAccess {
+				s.noteAddresses(pod)
+			}
 		}
 	}
 	return nil
@@ -159,7 +152,7 @@ func (o Options) podOf(pod *corev1.Pod, target layout) planner.Pod {
 	}
 	// The new pod of a controller counts as started until the scheduler rejects it.
 	p.Unscheduled = pod.Spec.NodeName == "" && pod.Status.Phase == corev1.PodPending && (rejected || p.Owner == "")
-	use := o.usageOf(&pod.ObjectMeta, &pod.Spec, target)
+	use := o.podUsageOf(withoutEndedContainers(pod), target)
 	switch {
 	case use.Pinned && !use.Mounted:
 		p.Access, p.LastRead = planner.Pinned, lastStart(pod, p.Started)
@@ -168,7 +161,9 @@ func (o Options) podOf(pod *corev1.Pod, target layout) planner.Pod {
 	case use.Mounted:
 		p.Access = planner.Mounted
 	}
-	p.Containers, p.OtherLogin = use.containers(), use.otherLogin
+	if p.Access != planner.NoAccess || p.Token != "" || slices.Contains(names(o.Restart), p.Owner) {
+		p.Containers, p.OtherLogin = use.inspect(cmp.Or(p.Owner, p.String()), target)
+	}
 	p.OtherKeys, p.OtherTokens = use.OtherKeys, map[string]string{}
 	for secret := range use.reads {
 		if secret != o.Secret && p.Access == planner.NoAccess { // a client that has moved here keeps its former token

@@ -9,10 +9,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
 
-var plainKeys = Options{}.layoutOf(&corev1.Secret{Data: map[string][]byte{"host": []byte("db")}}, &planner.Record{})
+var plainKeys = func() layout {
+	l := Options{}.layoutOf(&corev1.Secret{Data: map[string][]byte{"host": []byte("db")}}, &planner.Record{}, consumer.Rules{})
+	l.readSource = func(consumer.Source) (consumer.Data, bool) { return nil, true }
+	return l
+}()
 
 func TestWhenAPodReadsTheSecret(t *testing.T) {
 	const never = -1

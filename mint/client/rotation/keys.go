@@ -23,8 +23,8 @@ type layout struct {
 	logins []consumer.Login
 	keys   consumer.Keys // every key, including those that a switch adds
 
-	usernames     []string                            // of the two credentials
-	readConfigMap func(name string) map[string]string // empty if it cannot be read
+	rules      consumer.Rules
+	readSource consumer.Reader
 }
 
 // namesUsername reports whether a key other than username has the username. Few applications read that one by its own name.
@@ -33,8 +33,17 @@ func (l layout) namesUsername() bool {
 	return slices.ContainsFunc(names, func(name string) bool { return !consumer.IsStandardKey(name) })
 }
 
-func (o Options) layoutOf(secret *corev1.Secret, record *planner.Record) layout {
-	l := layout{data: consumer.DataOf(secret), keys: consumer.Keys{}}
+// lonePasswordKey returns a key other than password with the password, if no such key has the username, or "".
+func (l layout) lonePasswordKey() string {
+	passwords := slices.DeleteFunc(l.keys.Names(func(key consumer.Key) bool { return key.Password }), consumer.IsStandardKey)
+	if len(passwords) == 0 || l.namesUsername() {
+		return ""
+	}
+	return passwords[0]
+}
+
+func (o Options) layoutOf(secret *corev1.Secret, record *planner.Record, rules consumer.Rules) layout {
+	l := layout{data: consumer.DataOf(secret), keys: consumer.Keys{}, rules: rules}
 	delete(l.data, rollbackKey)
 	if o.URI != nil {
 		delete(l.data, o.URIKey)
@@ -82,12 +91,14 @@ func (l layout) findPassword(mintID, wanted string) string {
 func (l layout) rewrite(next consumer.Login) consumer.Keys {
 	data, keys := maps.Clone(l.data), consumer.Keys{}
 	for _, login := range l.logins {
-		for name, key := range data.Rewrite(login, next) {
+		for name, key := range l.rules.Rewrite(data, login, next) {
 			earlier := keys[name]
 			key.Username = key.Username || earlier.Username
 			key.Password = key.Password || earlier.Password
 			key.Uncertain = key.Uncertain || earlier.Uncertain
 			key.Word = key.Word || earlier.Word
+			key.Guessed = key.Guessed || earlier.Guessed
+			key.ChecksLogins = key.ChecksLogins || earlier.ChecksLogins
 			data[name], keys[name] = key.Value, key
 		}
 	}
@@ -97,7 +108,7 @@ func (l layout) rewrite(next consumer.Login) consumer.Keys {
 
 // keysWith returns the keys other than username and password that hold a login. Its password may be unknown.
 func (l layout) keysWith(login consumer.Login) []string {
-	return slices.DeleteFunc(l.data.Find(login).Names(consumer.Key.HoldsLogin), consumer.IsStandardKey)
+	return slices.DeleteFunc(l.rules.Find(l.data, login).Names(consumer.Key.HoldsLogin), consumer.IsStandardKey)
 }
 
 // staleKeys returns the keys that hold the login which an unfinished switch will revoke.
@@ -113,14 +124,20 @@ func (s *switcher) staleKeys(seen *observation) []string {
 	return seen.layout.keysWith(login)
 }
 
-// valuesOf returns the new values of the keys that hold a login. It fails if one of them would keep the old login.
+// valuesOf returns the new values of the keys that hold a login. It fails if one of them would keep the old login, unless a
+// password has leaked.
 func (s *switcher) valuesOf(keys consumer.Keys) (map[string][]byte, error) {
 	values := map[string][]byte{}
 	for _, name := range keys.Names(consumer.Key.HoldsLogin) {
-		if keys[name].Uncertain {
-			return nil, invalid("key %q of secret/%s may hold the login, and cannot be rewritten with certainty: %s", name, s.Secret, consumer.UncertainKeyRemedy)
+		problem := fmt.Sprintf("key %q of secret/%s may hold the login, and cannot be rewritten with certainty", name, s.Secret)
+		switch {
+		case !keys[name].Uncertain:
+			values[name] = keys[name].Value
+		case s.Leaked != "":
+			s.warn(problem + ", so it is left unchanged: correct it, and restart the pods that read it")
+		default:
+			return nil, invalid("%s: %s", problem, consumer.UncertainKeyRemedy)
 		}
-		values[name] = keys[name].Value
 	}
 	return values, nil
 }
@@ -154,34 +171,33 @@ func (s *switcher) restoredData(seen *observation) (map[string][]byte, error) {
 }
 
 // checkUnidentifiedLogins fails if the Secret keeps its login under other names than username and password, so that a
-// switch would not reach its clients. If there is no sign that the login is this database's, it only warns.
+// switch would not reach its clients. If there is no sign that the login is this database's, that is only a doubt.
 func (s *switcher) checkUnidentifiedLogins(seen *observation, nextUsername string) error {
 	keys := seen.layout.data.UnidentifiedLogins()
 	if len(keys) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("secret/%s lacks the key username or password, so the login in %s cannot be rewritten: if it is for this database, add both keys with that login; %s",
-		s.Secret, describeKeys(keys), consumer.DeclareUnrelated)
-	isRead := seen.readKeys.Has(consumer.AllKeys) || seen.readKeys.HasAny(keys...)
+	namesOtherService := func(key string) bool { return seen.layout.rules.NamesOtherService(seen.layout.data, key) }
+	candidates := slices.DeleteFunc(slices.Clone(keys), namesOtherService)
+	isRead := slices.ContainsFunc(candidates, func(key string) bool { return seen.readKeys.HasAny(key, consumer.AllKeys) })
 	mayBeRevoked := func(login planner.Login) bool { return login.MayBeInUse && login.Username != nextUsername }
 	mayLockOut := isRead && s.run.Restarts() && slices.ContainsFunc(seen.Logins[:], mayBeRevoked)
 	if mayLockOut || seen.Target.HasPassword || len(keysWithUsernames(seen)) > 0 {
-		return invalid("%s", text)
+		return invalid("%s", s.unidentifiedLogin(keys))
 	}
-	s.warn(text)
 	return nil
 }
 
 // keysWithUsernames returns the keys that have the username of either credential beside a password.
 func keysWithUsernames(seen *observation) (names []string) {
 	for _, login := range seen.Logins {
-		found := seen.layout.data.Find(consumer.Login{Username: login.Username})
+		found := seen.layout.rules.Find(seen.layout.data, consumer.Login{Username: login.Username})
 		names = append(names, found.Names(func(key consumer.Key) bool { return key.OtherPassword })...)
 	}
 	return names
 }
 
-// checkKeys fails if a key would keep the login that the plan replaces, and warns of the keys that are left in doubt.
+// checkKeys fails if a key would keep the login that the plan replaces.
 func (s *switcher) checkKeys(seen *observation, plan *planner.Plan) error {
 	if plan.Restore {
 		_, err := s.restoredData(seen)
@@ -192,24 +208,8 @@ func (s *switcher) checkKeys(seen *observation, plan *planner.Plan) error {
 		return nil
 	}
 	next := consumer.Login{Username: s.credential(seen, minted).Spec.Username, Password: placeholder}
-	if _, err := s.publishedData(seen, next); err != nil {
-		return err
-	}
-	keys := seen.layout.keys
-	for _, name := range keysWithUsernames(seen) {
-		if !keys[name].HoldsLogin() {
-			s.warn(fmt.Sprintf("key %q of secret/%s has one of the usernames with another password, and is left unchanged", name, s.Secret))
-		}
-	}
-	passwords := slices.DeleteFunc(keys.Names(func(key consumer.Key) bool { return key.Password }), consumer.IsStandardKey)
-	if len(passwords) > 0 && !seen.layout.namesUsername() && seen.readKeys.Has(consumer.AllKeys) {
-		s.warn(fmt.Sprintf("secret/%s has the password in %s, but the username only in the key \"username\": a client that takes its username from elsewhere is locked out",
-			s.Secret, describeKeys(passwords)))
-	}
-	for _, name := range keys.Names(func(key consumer.Key) bool { return key.Word }) {
-		s.warn(fmt.Sprintf("key %q of secret/%s has a word that equals the username, and that word is left unchanged", name, s.Secret))
-	}
-	return nil
+	_, err := s.publishedData(seen, next)
+	return err
 }
 
 // describeKeys returns a phrase such as `the keys "a", "b"`.

@@ -86,7 +86,18 @@ func (s *switcher) mint(ctx context.Context, seen *observation, i int) error {
 	s.report("Minted %s (revision %d).", c.Name, minted.Revision)
 	password := planner.Password{Credential: c.Name, Username: minted.Username, ID: minted.ID, Revision: minted.Revision, At: minted.At.UTC()}
 	s.run.Minted, s.plaintext, s.confirmed[i] = password, minted.Password, password
-	return s.awaitEngine(ctx, password)
+	if err := s.awaitEngine(ctx, password); err != nil {
+		return err
+	}
+	return s.comparePrivileges(ctx, seen, seen.layout.logins[0], s.minted())
+}
+
+// minted returns the login that the run has minted and not yet written, or the zero login.
+func (s *switcher) minted() consumer.Login {
+	if s.run.Minted.ID == "" {
+		return consumer.Login{}
+	}
+	return consumer.Login{Username: s.run.Minted.Username, Password: s.plaintext}
 }
 
 func (s *switcher) revoke(ctx context.Context, seen *observation, i int) error {
@@ -138,17 +149,17 @@ func (s *switcher) await(ctx context.Context, p planner.Password, until client.C
 
 // awaitEngine waits until the new password works.
 func (s *switcher) awaitEngine(ctx context.Context, minted planner.Password) error {
-	if s.login == nil && s.Settle <= 0 {
+	if !s.can.AwaitLogin && s.Settle <= 0 {
 		return s.awaitApplied(ctx, minted)
 	}
 	if err := s.await(ctx, minted, appliedOrUnknown); err != nil {
 		return err
 	}
-	if s.login != nil {
-		if err := s.login(ctx, s.plaintext); err != nil {
+	if s.can.AwaitLogin {
+		if err := s.engine.AwaitLogin(ctx, s.minted(), s.waiting); err != nil {
 			return err
 		}
-		s.verdicts[consumer.Login{Username: minted.Username, Password: s.plaintext}] = accepted
+		s.verdicts[s.minted()] = accepted
 		s.report("Logged in with the new password.")
 	}
 	return s.settle(ctx)

@@ -140,7 +140,7 @@ func (d deployment) template() corev1.PodTemplateSpec {
 		c = corev1.Container{}
 	}
 	if d.configMap != "" {
-		c.EnvFrom = append(c.EnvFrom, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: d.configMap}}})
+		c.EnvFrom = slices.Insert(c.EnvFrom, 0, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: d.configMap}}})
 	}
 	if d.fixedUser != "" {
 		c.Env = append(c.Env, corev1.EnvVar{Name: "PGUSER", Value: d.fixedUser})
@@ -195,6 +195,9 @@ func (n *namespace) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	_, path, _ := strings.Cut(r.URL.Path, "/namespaces/shop/")
+	if strings.HasSuffix(r.URL.Path, "/selfsubjectaccessreviews") { // as for a CronJob, no other Secret may be read
+		return &http.Response{StatusCode: http.StatusForbidden, Body: http.NoBody}, nil
+	}
 	resource, name, _ := strings.Cut(path, "/")
 	writes := r.Method != http.MethodGet && !r.URL.Query().Has("dryRun")
 	body := map[string]func(*http.Request, string, bool) any{

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
 )
@@ -23,30 +24,30 @@ type observation struct {
 	readKeys         sets.Set[string] // those that a pod or a workload reads from the Secret
 	rollback         rollback
 	podsVersion      string
+	podAddresses     sets.Set[string]
 	credentials      [2]*v1alpha1.Credential
 	workloadVersions map[string]string
 }
 
 // observe reads the Secret first and last, and fails with a conflict if it has changed in between.
 func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
-	seen = &observation{readKeys: sets.New[string](), workloadVersions: map[string]string{}}
+	seen = &observation{readKeys: sets.New[string](), podAddresses: sets.New[string](), workloadVersions: map[string]string{}}
 	if seen.secret, err = s.readSecret(ctx); err != nil {
 		return nil, err
 	}
 	if seen.Target, err = s.targetOf(seen.secret, &seen.rollback); err != nil {
 		return nil, err
 	}
-	seen.layout = s.layoutOf(seen.secret, &seen.Target.Record)
-	seen.layout.readConfigMap = func(name string) map[string]string { return s.configMapData(ctx, name) }
 	for i := range seen.credentials {
 		if seen.credentials[i], err = s.readLogin(ctx, i); err != nil {
 			return nil, err
 		}
 		seen.Logins[i] = loginOf(seen.credentials[i])
-		seen.layout.usernames = append(seen.layout.usernames, seen.Logins[i].Username)
 	}
 	inheritEngine(seen.credentials[0], seen.credentials[1])
 	inheritEngine(seen.credentials[1], seen.credentials[0])
+	seen.layout = s.layoutOf(seen.secret, &seen.Target.Record, seen.rules())
+	seen.layout.readSource = s.sourceReader(ctx, seen.secret.Data)
 	switch err = s.observePods(ctx, seen); {
 	case apierrors.IsForbidden(err) && !s.run.Restarts(): // a restart must list pods to wait for the old ones
 		seen.PodsUnknown = true
@@ -64,6 +65,14 @@ func (s *switcher) observe(ctx context.Context) (seen *observation, err error) {
 	}
 	seen.Now = time.Now()
 	return seen, err
+}
+
+func (seen *observation) rules() consumer.Rules {
+	application := seen.credentials[0].Spec.Application
+	return consumer.Rules{
+		Annotations: seen.secret.Annotations, Usernames: []string{seen.Logins[0].Username, seen.Logins[1].Username},
+		Application: application.Name, Kind: application.Kind,
+	}
 }
 
 // observeWorkload omits a deleted workload, unless a run that is not scheduled finds none of those that it names.

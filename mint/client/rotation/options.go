@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 
+	"github.com/mintlog/mintlog/internal/switching"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -52,6 +53,13 @@ type Options struct {
 	// Leaked names the credential whose password has leaked. The run finishes earlier work, moves every workload that it can
 	// restart to the other login, warns of the remaining pods and revokes this one last. It implies AutoRestart.
 	Leaked string
+	// Strict acts only on proof. A doubt about a key, a container or another writer of the Secret stops the run, and the revoke
+	// waits for evidence that the clients have moved. It implies StrictPods and, with SessionCheck, WaitForSessions. It requires
+	// LoginCheck. Without it, a doubt is a warning.
+	Strict bool
+	// QuietPeriod is how long a login must have no connection before its password is ended. The default is a minute. It applies
+	// with Strict, and with WaitForSessions once the login was seen in use.
+	QuietPeriod time.Duration
 	// StrictPods treats a pod that mounts the Secret like one that reads it at startup, unless the pod's
 	// mintlog.github.io/keeps-no-login annotation lists the Secret.
 	StrictPods bool
@@ -80,6 +88,8 @@ type Options struct {
 	DryRun bool
 	// Progress receives one line per step. Lines never contain a password, but may quote the server.
 	Progress func(line string)
+	// Hooks is only for mintlog's own commands.
+	Hooks switching.Hooks
 }
 
 // A LoginFunc blocks until the engine accepts the password or, for Options.RefusalCheck, refuses it.
@@ -110,8 +120,12 @@ func (o Options) validate() error {
 		return invalid("the leaked login must be %s or %s", o.Credentials[0], o.Credentials[1])
 	case o.Leaked != "" && (o.Abort || o.IfOlder > 0):
 		return invalid("--leaked must not be combined with --abort or --if-older")
-	case o.WaitForSessions && o.SessionCheck == nil:
+	case o.WaitForSessions && o.SessionCheck == nil && o.Hooks.OpenEngine == nil:
 		return invalid("--wait-for-sessions requires --address")
+	case o.Strict && o.LoginCheck == nil && o.Hooks.OpenEngine == nil:
+		return invalid("--strict requires --address")
+	case o.QuietPeriod < 0:
+		return invalid("the quiet period must not be negative")
 	case o.URI == nil:
 		return nil
 	case o.URI.Scheme == "" || o.URI.Hostname() == "" || o.URI.User != nil, loginParameter.MatchString(o.URI.String()):

@@ -111,8 +111,8 @@ func TestSwitchOutcomes(t *testing.T) {
 			s.OwnerReferences = []metav1.OwnerReference{{Kind: "ExternalSecret", Name: "vault", Controller: new(true)}}
 		}), with(), refused, "the ExternalSecret vault"},
 		"another database's URI": {editing(func(s *corev1.Secret) {
-			s.Data["reports"] = []byte("postgresql://blue:other@reports/app")
-		}), with(), revoked, `key "reports" of secret/orders-db has one of the usernames`},
+			s.Data["reports"] = []byte("postgresql://green:other@reports/app")
+		}), with(), revoked, `key "reports" of secret/orders-db keeps the word "green"`},
 		"only username and password were reverted": {editing(func(s *corev1.Secret) {
 			s.Data["username"], s.Data["password"] = []byte("blue"), []byte(passwordFor("orders.blue", 2))
 		}), with(notDue), revoked, "was reverted"},

@@ -42,10 +42,14 @@ func (s *switcher) preflight(ctx context.Context, seen *observation, plan *plann
 	if err := s.checkEngine(ctx, seen, plan); err != nil {
 		return err
 	}
-	if seen.PodsUnknown {
-		s.reportOnce("Warning: cannot check which pods use secret/%s without permission to list pods.", s.Secret)
+	if err := s.checkServer(ctx, seen, plan); err != nil {
+		return err
 	}
 	s.warn(plan.Warnings...)
+	s.warnOfLimits()
+	if !plan.NotDue && !s.DryRun {
+		s.underway = true
+	}
 	if s.run.Ref.IsRemote() && !plan.NotDue {
 		s.reportOnce("The target is %s.", s.run.Ref.Describe())
 	}
@@ -60,9 +64,9 @@ func (s *switcher) credential(seen *observation, name string) *v1alpha1.Credenti
 }
 
 // checkEngine requires a way to tell when a new password works, and logs in with the stored one if it can.
-func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *planner.Plan) (err error) {
+func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *planner.Plan) error {
 	mints := plan.Mint != "" || plan.ThenMint != ""
-	if s.LoginCheck == nil {
+	if !s.can.AwaitLogin {
 		switch {
 		case !mints, slices.ContainsFunc(seen.credentials[:], reportsStatus):
 		case s.Settle <= 0:
@@ -72,13 +76,8 @@ func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *pla
 		}
 		return nil
 	}
-	if plan.Mint != "" {
-		if s.login, err = s.LoginCheck(s.credential(seen, plan.Mint).Spec); err != nil {
-			return err
-		}
-	}
 	switch {
-	case plan.Stored == "" && plan.Mint != "" && s.TryLogin != nil:
+	case plan.Stored == "" && plan.Mint != "" && s.can.Try:
 		return s.tryBeforeMint(ctx, seen)
 	case plan.Stored == "":
 		return nil
@@ -92,14 +91,12 @@ func (s *switcher) checkEngine(ctx context.Context, seen *observation, plan *pla
 const storedLoginTimeout = 30 * time.Second
 
 func (s *switcher) checkStoredLogin(ctx context.Context, held *v1alpha1.Credential, stored string) error {
-	login, err := s.LoginCheck(held.Spec)
-	if err != nil {
-		return err
-	}
 	limited, cancel := context.WithTimeout(ctx, storedLoginTimeout)
 	defer cancel()
-	if err = login(limited, stored); err == nil {
-		s.verdicts[consumer.Login{Username: held.Spec.Username, Password: stored}] = accepted
+	login := consumer.Login{Username: held.Spec.Username, Password: stored}
+	err := s.engine.AwaitLogin(limited, login, s.waiting)
+	if err == nil {
+		s.verdicts[login] = accepted
 	}
 	const failed = "cannot log in as %s with the password in secret/%s: %v"
 	switch unfinished, ok := errors.AsType[*client.WaitError](err); {
@@ -138,10 +135,13 @@ func (s *switcher) describe(seen *observation, step *planner.Step) {
 		s.report("Would mint %s and write it to secret/%s.", plan.Mint, s.Secret)
 		s.report("Would update %s.", describeKeys(seen.layout.keys.Names(consumer.Key.HoldsLogin)))
 	}
+	if plan.Mint != "" && s.can.Privileges && s.Leaked == "" {
+		s.report("Would compare the privileges of both logins before that write.")
+	}
 	for _, name := range plan.Restart {
 		s.report("Would restart %s.", name)
 	}
-	if plan.Revoke != "" && s.WaitForSessions && s.Leaked == "" {
+	if plan.Revoke != "" && s.run.WaitsForSessions() {
 		s.report("Would wait until %s has no connection.", plan.Revoke)
 	}
 	if plan.Revoke != "" {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -51,23 +50,15 @@ func (s *switcher) knownLogin(p planner.Password) consumer.Login {
 }
 
 func (s *switcher) canCheckRefusal(old planner.Password) bool {
-	return s.RefusalCheck != nil && s.known[keyOf(old)] != ""
+	return s.can.AwaitRefusal && s.known[keyOf(old)] != ""
 }
 
-// fallbackLoginTimeout limits a LoginFunc that stands in for a single attempt.
-const fallbackLoginTimeout = 5 * time.Second
-
 // tryLogin notes the engine's verdict on a login. It tries each login once, because failed attempts can lock an account.
-func (s *switcher) tryLogin(ctx context.Context, spec v1alpha1.CredentialSpec, login consumer.Login) error {
+func (s *switcher) tryLogin(ctx context.Context, login consumer.Login) error {
 	if s.verdicts[login] != untried {
 		return nil
 	}
-	try := s.TryLogin
-	if try == nil {
-		try = s.tryLoginCheck
-	}
-	spec.Username = login.Username
-	works, err := try(ctx, spec, login.Password)
+	works, err := s.engine.Try(ctx, login)
 	switch _, undecided := errors.AsType[*client.WaitError](err); {
 	case undecided:
 	case err != nil:
@@ -80,32 +71,15 @@ func (s *switcher) tryLogin(ctx context.Context, spec v1alpha1.CredentialSpec, l
 	return nil
 }
 
-// tryLoginCheck is TryLogin for a caller that has set only LoginCheck, which cannot tell a refusal from an outage.
-func (s *switcher) tryLoginCheck(ctx context.Context, spec v1alpha1.CredentialSpec, password string) (bool, error) {
-	if s.LoginCheck == nil {
-		return false, &client.WaitError{}
-	}
-	login, err := s.LoginCheck(spec)
-	if err != nil {
-		return false, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, fallbackLoginTimeout)
-	defer cancel()
-	if login(ctx, password) != nil {
-		return false, &client.WaitError{}
-	}
-	return true, nil
-}
-
 // tryBeforeMint logs in once, so that a missing TLS is found before the mint. It also fails if a Secret that no switch has
 // written does not hold the login that its username suggests, because it may be another database's.
 func (s *switcher) tryBeforeMint(ctx context.Context, seen *observation) error {
 	stored := seen.layout.logins[0]
 	held := slices.IndexFunc(seen.Logins[:], func(l planner.Login) bool { return l.Issued && l.Username == stored.Username })
 	if held < 0 || stored.Password == "" {
-		return s.tryLogin(ctx, seen.credentials[0].Spec, consumer.Login{Username: "mintlog-check-" + rand.Text()[:8], Password: rand.Text()})
+		return s.tryLogin(ctx, consumer.Login{Username: "mintlog-check-" + rand.Text()[:8], Password: rand.Text()})
 	}
-	if err := s.tryLogin(ctx, seen.credentials[held].Spec, stored); err != nil {
+	if err := s.tryLogin(ctx, stored); err != nil {
 		return err
 	}
 	overridden := s.Idle != "" || s.Leaked != ""
@@ -124,7 +98,7 @@ func (s *switcher) tryOldPassword(ctx context.Context, seen *observation) error 
 	if !seen.Target.Unfinished() || !s.canCheckRefusal(previous) {
 		return nil
 	}
-	return s.tryLogin(ctx, seen.credentials[0].Spec, s.knownLogin(previous))
+	return s.tryLogin(ctx, s.knownLogin(previous))
 }
 
 // confirmRevoke waits until the engine refuses the old password of c, or warns that nothing has confirmed the revoke.
@@ -134,11 +108,7 @@ func (s *switcher) confirmRevoke(ctx context.Context, c *v1alpha1.Credential, ol
 		return nil
 	}
 	if s.canCheckRefusal(old) && s.verdicts[login] != neverAccepted {
-		awaitRefusal, err := s.RefusalCheck(c.Spec)
-		if err != nil {
-			return err
-		}
-		if err := awaitRefusal(ctx, login.Password); err != nil {
+		if err := s.engine.AwaitRefusal(ctx, login, s.waiting); err != nil {
 			return err
 		}
 		s.refused = keyOf(old)

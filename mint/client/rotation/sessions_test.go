@@ -20,7 +20,7 @@ import (
 
 func withSessions(list SessionFunc) func(*Options) {
 	return func(o *Options) {
-		o.WaitForSessions = true
+		o.WaitForSessions, o.QuietPeriod = true, 100*time.Millisecond
 		o.SessionCheck = func(v1alpha1.CredentialSpec) (SessionFunc, error) { return list, nil }
 	}
 }

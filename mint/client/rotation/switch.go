@@ -18,12 +18,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/dynamic"
+	authorizationv1client "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/internal/consumer"
+	"github.com/mintlog/mintlog/internal/switching"
 	"github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation/internal/planner"
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/usage"
 )
 
 // maxFailures limits the conflicts and failed writes of one step. With client.Poll's backoff, they outlast the lag of the
@@ -43,22 +46,28 @@ type switcher struct {
 	configMaps  corev1client.ConfigMapInterface
 	objects     dynamic.Interface
 
-	configMapsRead map[string]map[string]string // their data, by name
+	accessReviews authorizationv1client.SelfSubjectAccessReviewInterface
+	sources       map[consumer.Source]readSource
 
 	run       planner.Run
 	plaintext string              // of run.Minted
-	login     LoginFunc           // checks plaintext; optional
 	confirmed [2]planner.Password // the newest operations that the mint server has confirmed
 	reported  map[string]bool     // summaries and warnings, which a repeated step must not print again
 	began     bool                // its first checks have passed
+	underway  bool                // it has begun or resumed a switch
 
 	known    map[passwordKey]string // the passwords that it has seen in the Secret
 	refused  passwordKey            // the last one that the engine has refused
 	verdicts map[consumer.Login]verdict
 
-	listSessions SessionFunc // nil if the engine cannot be asked
+	engine          switching.Engine
+	can             switching.Abilities
+	watcher         *watcher         // nil unless it samples connections
+	compared        consumer.Login   // the last old login whose privileges it has compared
+	privilegeDoubts []consumer.Doubt // from that comparison
 
-	podsAtWrite sets.Set[types.UID] // those that existed when it wrote the Secret; nil if unknown
+	podsAtWrite  sets.Set[types.UID]    // those that existed when it wrote the Secret; nil if unknown
+	podAddresses map[types.UID][]string // of each client that it has seen
 }
 
 // Switch mints the idle login, writes it to the target Secret, restarts the workloads and revokes the old login. If an
@@ -70,9 +79,10 @@ func Switch(ctx context.Context, config *rest.Config, options Options) error {
 	if err != nil {
 		return err
 	}
+	defer s.stopWatching()
 	for {
 		if done, err := s.advance(ctx); done || err != nil {
-			return err
+			return s.nameUnauthorizedCluster(ctx, err)
 		}
 	}
 }
@@ -90,37 +100,26 @@ func newSwitcher(ctx context.Context, config *rest.Config, o Options) (*switcher
 	if err != nil {
 		return nil, err
 	}
-	s := &switcher{Options: o, secrets: core.Secrets(o.targetNamespace()), pods: core.Pods(o.targetNamespace()), reported: map[string]bool{}, known: map[passwordKey]string{}}
-	s.configMaps, s.configMapsRead = core.ConfigMaps(o.targetNamespace()), map[string]map[string]string{}
-	s.verdicts = map[consumer.Login]verdict{}
+	authorization, err := authorizationv1client.NewForConfig(targetConfig)
+	if err != nil {
+		return nil, err
+	}
+	namespace := o.targetNamespace()
+	s := &switcher{
+		Options: o, secrets: core.Secrets(namespace), pods: core.Pods(namespace), configMaps: core.ConfigMaps(namespace),
+		accessReviews: authorization.SelfSubjectAccessReviews(), sources: map[consumer.Source]readSource{},
+		reported: map[string]bool{}, known: map[passwordKey]string{}, verdicts: map[consumer.Login]verdict{}, podAddresses: map[types.UID][]string{},
+	}
 	s.run = planner.Run{ID: rand.Text(), Request: &planner.Request{
-		Secret: o.Secret, Ref: target, Namespace: o.Namespace, Restart: names(o.Restart), AutoRestart: o.AutoRestart, StrictPods: o.StrictPods,
-		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder, WaitForSessions: o.WaitForSessions,
+		Secret: o.Secret, Ref: target, Namespace: o.Namespace, Restart: names(o.Restart), AutoRestart: o.AutoRestart,
+		Strict: o.Strict, StrictPods: o.StrictPods || o.Strict, WaitForSessions: o.WaitForSessions,
+		Abort: o.Abort, Idle: o.Idle, Leaked: o.Leaked, IfOlder: o.IfOlder, DeclaresRotation: o.Hooks.DeclaresRotation,
 	}}
 	if s.objects, err = dynamic.NewForConfig(targetConfig); err != nil {
 		return nil, err
 	}
 	s.credentials, err = client.New(namingTarget(config, target), o.Namespace)
 	return s, err
-}
-
-func (s *switcher) report(format string, args ...any) {
-	if s.Progress != nil {
-		s.Progress(fmt.Sprintf(format, args...))
-	}
-}
-
-func (s *switcher) reportOnce(format string, args ...any) {
-	if line := fmt.Sprintf(format, args...); !s.reported[line] {
-		s.reported[line] = true
-		s.report("%s", line)
-	}
-}
-
-func (s *switcher) warn(warnings ...string) {
-	for _, warning := range warnings {
-		s.reportOnce("Warning: %s.", warning)
-	}
 }
 
 // advance observes until the planner has a step other than waiting, and takes it.
@@ -140,7 +139,7 @@ func (s *switcher) advance(ctx context.Context) (done bool, err error) {
 				fatal = err
 				return "", nil
 			}
-			s.reportOnce("Waiting: the server is unavailable.")
+			s.emitOnce(switching.Waiting, "the server is unavailable")
 			unavailable = err
 			return "", err
 		case err != nil:
@@ -149,7 +148,13 @@ func (s *switcher) advance(ctx context.Context) (done bool, err error) {
 			done = true
 		case step.Action == planner.Wait:
 			s.run, failures = step.Then, 0
-			s.reportOnce("Waiting: %s.", step.Report[0])
+			if s.watcher == nil {
+				s.watchRollout(ctx, seen, &seen.Target.Record)
+			}
+			if err := s.storeUsage(ctx, seen); err != nil && !isConflict(err) {
+				return "", err
+			}
+			s.emitOnce(switching.Waiting, step.Report[0])
 			return step.Report[0], nil
 		default:
 			err = s.take(ctx, seen, &step)
@@ -181,12 +186,22 @@ func (s *switcher) decide(ctx context.Context) (*observation, planner.Step, erro
 	}
 	s.rememberPasswords(seen)
 	seen.Target.StaleKeys = s.staleKeys(seen)
-	if err := s.prepareSessionCheck(seen); err != nil {
+	seen.Target.Doubts = s.targetDoubts(seen)
+	if err := s.openEngine(seen); err != nil {
 		return nil, planner.Step{}, err
 	}
 	step := s.run.Next(&seen.Observation)
+	if step.Action != planner.Ask && s.watcher != nil {
+		s.watcher.with((*usage.Log).ResumeRollout)
+	}
 	for step.Action == planner.Ask {
-		seen.Logins[step.Login].Sessions = s.askSessions(ctx, seen, step.Login)
+		sessions := s.answer(ctx, seen, &step)
+		seen.Logins[step.Login].Sessions = sessions
+		if step.Question == planner.BeforeRevoke && *sessions == (planner.Sessions{}) {
+			if err := s.compareBeforeRevoke(ctx, seen); err != nil {
+				return nil, step, err
+			}
+		}
 		step = s.run.Next(&seen.Observation)
 	}
 	switch {
@@ -223,6 +238,12 @@ func (s *switcher) consultEngine(ctx context.Context, seen *observation, step *p
 		if err := s.tryOldPassword(ctx, seen); err != nil {
 			return err
 		}
+	}
+	switch step.Action {
+	case planner.Publish:
+		return s.watchBaseline(ctx, seen, &step.Record)
+	case planner.Restart:
+		s.watchRollout(ctx, seen, &step.Record)
 	}
 	replacesPassword := step.Action == planner.Mint && seen.Logins[step.Login].Issued
 	if replacesPassword || step.Action == planner.Revoke {

@@ -20,9 +20,9 @@ import (
 )
 
 func TestFailedLoginCheckIsNotAnOutage(t *testing.T) {
-	s := switcher{Options: Options{Secret: "db", LoginCheck: func(v1alpha1.CredentialSpec) (LoginFunc, error) {
+	s := switcher{engine: &callbacks{options: Options{LoginCheck: func(v1alpha1.CredentialSpec) (LoginFunc, error) {
 		return func(context.Context, string) error { return context.DeadlineExceeded }, nil
-	}}}
+	}}}}
 	err := s.checkStoredLogin(t.Context(), &v1alpha1.Credential{}, "stale")
 	assert.False(t, client.IsTransient(err), "the run would repeat the check until its context ends")
 	assert.ErrorContains(t, err, "cannot log in as")

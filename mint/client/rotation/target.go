@@ -32,7 +32,7 @@ const (
 	// Flux removes fields whose manager's name starts with "kubectl".
 	fieldManager = "mintlog-switch"
 	// rollbackKey is the key of the target Secret that holds a rollback while a switch is unfinished.
-	rollbackKey = ".mintlog-rollback"
+	rollbackKey = annotation.RollbackKey
 )
 
 // A rollback is what a switch overwrote. Without it, the old password would exist only in running pods.
@@ -177,6 +177,7 @@ func (s *switcher) writeTarget(ctx context.Context, seen *observation, record pl
 	if s.run.Ref.IsRemote() {
 		record.Version = remoteStateVersion
 	}
+	record.Usage = s.usageOf(&record)
 	record.PreviousDigest = seen.Target.DigestOf(record.Previous)
 	record.PreviousWorked = record.Revoke && s.verdicts[s.knownLogin(record.Previous)] == accepted
 	text, err := json.Marshal(record)

@@ -88,11 +88,12 @@ func (s *switcher) annotateTemplate(ctx context.Context, workload, resourceVersi
 
 func (s *switcher) workloadOf(name string, o *consumer.Workload, target layout) planner.Workload {
 	template := &o.Spec.Template
-	use := s.usageOf(&template.ObjectMeta, &template.Spec, target)
+	use := s.podUsageOf(template, target)
 	w := planner.Workload{
 		Name: name, Token: template.Annotations[restartAnnotation(s.Secret)], Paused: o.Spec.Paused, Manual: o.Manual(),
-		Reads: use.Reads(), Containers: use.containers(), OtherLogin: use.otherLogin,
+		Reads: use.Reads(), Interrupted: o.StopsDuringRestart(),
 	}
+	w.Containers, w.OtherLogin = use.inspect(name, target)
 	w.Rollout, w.Failed = o.Rollout()
 	return w
 }

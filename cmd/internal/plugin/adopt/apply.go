@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/switching"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	api "github.com/mintlog/mintlog/mint/client"
 	"github.com/mintlog/mintlog/mint/client/rotation"
@@ -121,12 +121,7 @@ func (p *Plan) checkFinished() error {
 	return nil
 }
 
-// reportSwitch passes on the progress of the first switch, except its advice to declare the rotation, which adopt does itself.
-func (a *Adopter) reportSwitch(line string) {
-	if !strings.Contains(line, annotation.Rotations) {
-		a.Progress("  " + line)
-	}
-}
+func (a *Adopter) reportSwitch(line string) { a.Progress("  " + line) }
 
 func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 	switch step.action {
@@ -140,7 +135,7 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 	case fillSecret:
 		err := rotation.Switch(ctx, a.config, rotation.Options{
 			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret, TargetNamespace: a.TargetNamespace,
-			IfOlder: math.MaxInt64, Progress: a.reportSwitch,
+			IfOlder: math.MaxInt64, Progress: a.reportSwitch, Hooks: switching.Hooks{DeclaresRotation: true},
 		})
 		if errors.Is(err, rotation.ErrUnlistedClient) { // a switch has written the Secret, and the CronJob finishes it
 			return nil

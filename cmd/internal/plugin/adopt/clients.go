@@ -28,6 +28,7 @@ type client struct {
 	references []consumer.Reference
 	workload   *consumer.Workload // empty unless it is restartable
 	containers []corev1.Container
+	template   *corev1.PodTemplateSpec
 }
 
 func (c client) reads(secret string) bool {
@@ -36,9 +37,7 @@ func (c client) reads(secret string) bool {
 
 // keepsNoLogin reports whether the pods have the annotation for which switch ignores them.
 func (c client) keepsNoLogin(secret string) bool {
-	path := strings.TrimSuffix(podSpecPaths[c.GetKind()], "spec") + "metadata/annotations"
-	declared := text(c.object, append(strings.Split(path, "/")[1:], annotation.KeepsNoLogin)...)
-	return annotation.Lists(declared, secret)
+	return annotation.Lists(c.template.Annotations[annotation.KeepsNoLogin], secret)
 }
 
 func describe(o *object) string { return strings.ToLower(o.GetKind()) + "/" + o.GetName() }
@@ -65,16 +64,17 @@ func findClients(objects []*object, database types.UID) ([]client, error) {
 		if ofDatabase || oldRevision || hasEnded(o) {
 			continue
 		}
-		var spec corev1.PodSpec
-		fields, _, _ := unstructured.NestedFieldNoCopy(o.Object, strings.Split(path, "/")[1:]...)
-		if err := convert(fields, &spec); err != nil {
+		template := &corev1.PodTemplateSpec{}
+		fields, _, _ := unstructured.NestedFieldNoCopy(o.Object, strings.Split(strings.TrimSuffix(path, "/spec"), "/")[1:]...)
+		if err := convert(fields, template); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", describe(o), err)
 		}
+		spec := template.Spec
 		workload, err := workloadOf(o)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", describe(o), err)
 		}
-		clients = append(clients, client{o, root, consumer.References(&spec), workload, slices.Concat(spec.Containers, spec.InitContainers)})
+		clients = append(clients, client{o, root, consumer.References(&spec), workload, slices.Concat(spec.Containers, spec.InitContainers), template})
 	}
 	slices.SortFunc(clients, func(a, b client) int { return strings.Compare(describe(a.object), describe(b.object)) })
 	return clients, nil

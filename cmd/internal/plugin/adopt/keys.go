@@ -36,13 +36,17 @@ func (p *Plan) sourceKeys(next consumer.Login) consumer.Keys {
 
 // rewrittenKeys returns every key of a Secret, including those that it declares unrelated.
 func rewrittenKeys(secret *corev1.Secret, old, next consumer.Login) consumer.Keys {
-	keys := consumer.DataOf(secret).Rewrite(old, next)
+	keys := rulesOf(secret).Rewrite(consumer.DataOf(secret), old, next)
 	for name, value := range secret.Data {
 		if _, related := keys[name]; !related {
 			keys[name] = consumer.Key{Value: value}
 		}
 	}
 	return keys
+}
+
+func rulesOf(secret *corev1.Secret) consumer.Rules {
+	return consumer.Rules{Annotations: secret.Annotations}
 }
 
 // placeholderLogin stands for the login of a Secret that has none yet.

@@ -121,6 +121,9 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if s.objects, err = a.list(ctx, a.Namespace, kinds...); err != nil {
 		return nil, err
 	}
+	if err := a.readConfigMaps(ctx, s); err != nil {
+		return nil, err
+	}
 	if s.denied, err = a.readDenials(ctx); err != nil {
 		return nil, err
 	}

@@ -355,6 +355,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 		p.Notes = append(p.Notes, fmt.Sprintf("the CronJob needs the image pull Secret %s in %s", secret.Name, p.Namespace))
 	}
 	p.noteUnseenSessions()
+	p.warnOfDoubts()
 	err = p.planDeclaration(copied || !hasClients)
 	p.planTrial()
 	return err

@@ -443,6 +443,7 @@ func TestScheduleMatchesExample(t *testing.T) {
 	require.NoError(t, err)
 	w := newWorld(t)
 	w.mintServer.Pod.Containers[0].Image = regexp.MustCompile(`image: (\S+)`).FindStringSubmatch(string(example))[1]
+	w.request.Logins = [2]string{"orders_blue", "orders_green"}
 	delete(w.source.Data, "uri")
 	w.addClient("Deployment", "orders", loginSpec)
 	w.adopt()

@@ -24,17 +24,22 @@ const targetFlag, periodFlag = "--to-secret=", "--if-older="
 
 func (p *Plan) cronJob() *object { return p.state.find("CronJob", p.scheduleName()) }
 
-// scheduled returns the value of a flag in the existing CronJob, or "".
-func (p *Plan) scheduled(flag string) string {
+// scheduledArguments returns those of the existing CronJob.
+func (p *Plan) scheduledArguments() []string {
 	cronJob := p.cronJob()
 	for _, c := range p.neighbors {
-		if c.object != cronJob || len(c.containers) == 0 {
-			continue
+		if c.object == cronJob && len(c.containers) > 0 {
+			return c.containers[0].Args
 		}
-		for _, argument := range c.containers[0].Args {
-			if value, found := strings.CutPrefix(argument, flag); found {
-				return value
-			}
+	}
+	return nil
+}
+
+// scheduled returns the value of a flag in the existing CronJob, or "".
+func (p *Plan) scheduled(flag string) string {
+	for _, argument := range p.scheduledArguments() {
+		if value, found := strings.CutPrefix(argument, flag); found {
+			return value
 		}
 	}
 	return ""
@@ -110,7 +115,7 @@ func (p *Plan) noteUnseenSessions() {
 	case !p.checksLogins():
 		p.note(consequence + "the Cluster has a custom certificate")
 	case !installed.IsAtLeast(waitsForSessionsSince):
-		p.note(consequence+"%s is not known to have --wait-for-sessions: upgrade mintlog, and run this command again", installed.Image())
+		p.note(consequence+"%s is not known to have --strict: upgrade mintlog, and run this command again", installed.Image())
 	}
 }
 
@@ -127,7 +132,12 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	if len(workloads) == 0 && hasClients {
 		arguments = append(arguments, "--restart=auto") // without --restart, nothing is revoked
 	}
-	arguments = append(arguments, "--strict-pods", periodFlag+p.Every)
+	strict := p.runsStrictly()
+	if strict {
+		arguments = append(arguments, strictFlag, periodFlag+p.Every)
+	} else {
+		arguments = append(arguments, "--strict-pods", periodFlag+p.Every)
+	}
 	if uri := p.scheduled("--uri="); uri != "" { // the image of 0.5.0 fails without it
 		arguments = append(arguments, "--uri="+uri)
 	}
@@ -135,7 +145,7 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	if p.checksLogins() {
 		caSecret = p.cluster.Status.Certificates.ServerCASecret
 		arguments = append(arguments, "--address="+p.cluster.Status.WriteService, "--database="+p.cluster.database, "--tls-ca=/ca/ca.crt")
-		if p.state.mintServer.IsAtLeast(waitsForSessionsSince) {
+		if !strict && p.state.mintServer.IsAtLeast(waitsForSessionsSince) {
 			arguments = append(arguments, "--wait-for-sessions")
 		}
 	}
@@ -152,7 +162,7 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	err = parsed.Execute(&rendered, map[string]any{
 		"Name": p.scheduleName(), "Namespace": p.Namespace, "Cluster": p.Cluster, "TargetNamespace": p.TargetNamespace,
 		"Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,
-		"Image": pod.Containers[0].Image, "PullSecrets": pod.ImagePullSecrets, "Arguments": arguments, "CASecret": caSecret,
+		"Image": pod.Containers[0].Image, "PullSecrets": pod.ImagePullSecrets, "Arguments": arguments, "CASecret": caSecret, "Strict": strict,
 	})
 	if err != nil {
 		return nil, err

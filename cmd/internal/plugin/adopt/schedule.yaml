@@ -72,4 +72,7 @@ spec:
   - {apiGroups: [apps], resources: [{{$resource}}], resourceNames: {{json $names}}, verbs: [get, patch]}
 {{- end}}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
+{{- if .Strict}}
+  - {apiGroups: [""], resources: [configmaps], verbs: [get]}
+{{- end}}
 {{- end}}

@@ -1,11 +1,14 @@
 package adopt
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/mintlog/mintlog/internal/consumer"
 )
 
 func TestLongestPause(t *testing.T) {
@@ -46,8 +49,46 @@ func TestCronJobWaitsForSessions(t *testing.T) {
 			w.mintServer.Pod.Containers[0].Image, w.mintServer.ChartVersion = c.image, c.chartVersion
 			w.addClient("Deployment", "web", loginSpec)
 			w.adopt()
-			assert.Equal(t, c.waits, strings.Contains(string(w.json(w.plan().cronJob())), "--wait-for-sessions"))
+			assert.Equal(t, c.waits, regexp.MustCompile(`"--(wait-for-sessions|strict)"`).Match(w.json(w.plan().cronJob())))
 			assert.Equal(t, !c.waits, strings.Contains(w.notes(), "does not wait for connections"))
 		})
 	}
+}
+
+func TestCronJobRunsStrictly(t *testing.T) {
+	const colored = `{containers: [{name: main, env: [{name: COLOR, value: green}], envFrom: [{secretRef: {name: orders-app}}]}]}`
+	const configured = `{containers: [{name: main, envFrom: [{configMapRef: {name: web}}, {secretRef: {name: orders-app}}]}]}`
+	isStrict := func(w *world) bool { return strings.Contains(string(w.json(w.plan().cronJob())), `"--strict"`) }
+	newAdoption := func(t *testing.T, spec string) *world {
+		w := newWorld(t)
+		w.mintServer.Pod.Containers[0].Image = "mintlog:0.8.0"
+		w.addClient("Deployment", "web", spec)
+		return w
+	}
+	for name, c := range map[string]struct {
+		spec    string
+		arrange func(*world)
+		doubt   string
+	}{
+		"an ordinary client": {loginSpec, func(*world) {}, ""},
+		"a variable":         {colored, func(*world) {}, `gets the word "green" from its variable COLOR`},
+		"a ConfigMap":        {configured, func(w *world) { w.configMaps = map[string]consumer.Data{"web": {"COLOR": []byte("blue")}} }, "configmap/web"},
+		"a key":              {loginSpec, func(w *world) { w.source.Data["theme"] = []byte("blue") }, `key "theme"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newAdoption(t, c.spec)
+			c.arrange(w)
+			assert.Contains(t, strings.Join(w.plan().Warnings, "\n"), c.doubt)
+			w.adopt()
+			assert.Equal(t, c.doubt == "", isStrict(w))
+			assert.Equal(t, c.doubt == "", len(w.plan().Warnings) == 0)
+		})
+	}
+	t.Run("a later doubt does not remove the flag", func(t *testing.T) {
+		w := newAdoption(t, loginSpec)
+		w.adopt()
+		w.addClient("Deployment", "worker", colored)
+		w.adopt()
+		assert.True(t, isStrict(w))
+	})
 }

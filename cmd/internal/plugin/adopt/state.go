@@ -7,10 +7,12 @@ package adopt
 import (
 	"cmp"
 	"encoding/json"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
 	"github.com/mintlog/mintlog/store/event"
@@ -30,7 +32,8 @@ type Request struct {
 }
 
 func (r Request) credentials() [2]string {
-	return [2]string{r.Cluster + "." + r.Logins[0], r.Cluster + "." + r.Logins[1]}
+	name := func(login string) string { return r.Cluster + "." + strings.ReplaceAll(login, "_", "-") }
+	return [2]string{name(r.Logins[0]), name(r.Logins[1])}
 }
 
 func (r Request) accountSecret(i int) string { return r.credentials()[i] + event.AccountSecretSuffix }
@@ -42,11 +45,12 @@ type object = unstructured.Unstructured
 // A State is everything that a plan depends on.
 type State struct {
 	cluster       *object
-	objects       []*object      // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
-	targetObjects []*object      // everything with a pod spec and the RBAC objects of Request.TargetNamespace
-	owner         *corev1.Secret // the owner's Secret
-	source        *corev1.Secret // what the clients read: the owner's Secret, or its copy
-	target        *corev1.Secret // nil if it does not exist
+	objects       []*object                // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
+	targetObjects []*object                // everything with a pod spec and the RBAC objects of Request.TargetNamespace
+	owner         *corev1.Secret           // the owner's Secret
+	source        *corev1.Secret           // what the clients read: the owner's Secret, or its copy
+	target        *corev1.Secret           // nil if it does not exist
+	configMaps    map[string]consumer.Data // those of the clients, by name
 	roles         map[string]databaseRole
 	poolers       []*object
 	poolersError  error

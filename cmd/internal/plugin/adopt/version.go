@@ -7,4 +7,5 @@ var (
 	rewritesKeysSince      = version.MajorMinor(0, 6)
 	waitsForSessionsSince  = version.MajorMinor(0, 7)
 	crossesNamespacesSince = version.MajorMinor(0, 7)
+	runsStrictlySince      = version.MajorMinor(0, 8)
 )

@@ -11,23 +11,24 @@ type Engine struct {
 	port, tlsPort uint16
 	login         attempt
 	// controls get a random password, and must all be refused. They detect a server that admits anyone.
-	controls []attempt
-	sessions sessionQuery // nil if it cannot be asked for its connections
+	controls   []attempt
+	newMonitor func(*connector) monitor // nil if it cannot be asked for its connections
+	compare    comparison               // nil if it cannot be asked for privileges
 }
 
 // Engines has the values of --engine.
 var Engines = map[string]Engine{
-	"clickhouse": {8123, 8443, clickHouseLogin, []attempt{clickHouseLogin}, nil},
-	"http":       {80, 443, httpLogin, []attempt{httpLogin}, nil},
-	"mariadb":    {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, mysqlSessions},
-	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}, nil},
-	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, mysqlSessions},
-	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}, nil},
-	"opensearch": {9200, 9200, httpLogin, []attempt{httpUnknownUser}, nil},
-	"postgresql": {5432, 5432, postgresLogin, nil, postgresSessions}, // with SCRAM, the server proves that it knows the password
-	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}, nil},
-	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil},
-	"valkey":     {6379, 6379, onEveryNode(redisLogin, net.DefaultResolver.LookupNetIP), []attempt{redisLogin, redisAnonymous}, nil},
+	"clickhouse": {8123, 8443, clickHouseLogin, []attempt{clickHouseLogin}, nil, nil},
+	"http":       {80, 443, httpLogin, []attempt{httpLogin}, nil, nil},
+	"mariadb":    {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, newMySQLMonitor, compareMySQLLogins},
+	"mongodb":    {27017, 27017, mongoLogin, []attempt{mongoLogin, mongoAnonymous}, nil, nil},
+	"mysql":      {3306, 3306, mysqlLogin, []attempt{mysqlUnknownUser}, newMySQLMonitor, compareMySQLLogins},
+	"nats":       {4222, 4222, natsLogin, []attempt{natsLogin}, nil, nil},
+	"opensearch": {9200, 9200, httpLogin, []attempt{httpUnknownUser}, nil, nil},
+	"postgresql": {5432, 5432, postgresLogin, nil, newPostgresMonitor, comparePostgresLogins}, // with SCRAM, the server proves that it knows the password
+	"rabbitmq":   {5672, 5671, amqpLogin, []attempt{amqpLogin}, nil, nil},
+	"redis":      {6379, 6379, redisLogin, []attempt{redisLogin, redisAnonymous}, nil, nil},
+	"valkey":     {6379, 6379, onEveryNode(redisLogin, net.DefaultResolver.LookupNetIP), []attempt{redisLogin, redisAnonymous}, nil, nil},
 }
 
 var (

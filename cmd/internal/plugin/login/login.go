@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 	"strings"
@@ -31,6 +32,8 @@ type Account struct {
 	Path               string        // for HTTP
 	TLS                *tls.Config   // nil disables TLS
 	Backoff            time.Duration // the least time between a refused login and the next attempt
+
+	needsDatabase bool // on MySQL too, a login without access to Database fails
 }
 
 // An attempt connects once. Its context ends when it returns.
@@ -50,10 +53,12 @@ const (
 	refused                      // the server says that the login is wrong
 	accepted
 	noAccess // the password is right, but the login may not use Account.Database
+	noSlot   // the password is right, but the login has reached its connection limit
 )
 
 var (
 	success       = result{verdict: accepted}
+	atLimit       = result{verdict: noSlot}
 	wrongPassword = result{refused, "the engine rejects the password: it is wrong or not applied yet"}
 )
 
@@ -65,6 +70,7 @@ func (a Account) Address() string { return net.JoinHostPort(a.Host, strconv.Itoa
 func (a Account) WaitAccepted(ctx context.Context, password string, progress func(string)) error {
 	var last result
 	var notBefore time.Time
+	shortened := false // one pause may be cut short, so that the wait does not end without another attempt
 	return client.Poll(ctx, maxInterval, progress, func(ctx context.Context) (string, error) {
 		if time.Now().Before(notBefore) {
 			return last.reason, nil
@@ -78,9 +84,21 @@ func (a Account) WaitAccepted(ctx context.Context, password string, progress fun
 			return "", errors.New(last.reason)
 		case refused:
 			notBefore = time.Now().Add(a.Backoff)
+			if last := lastChance(ctx); !shortened && last.Before(notBefore) {
+				notBefore, shortened = last, true
+			}
 		}
 		return last.reason, nil
 	})
+}
+
+// lastChance returns a time after which a wait still polls once before its deadline.
+func lastChance(ctx context.Context) time.Time {
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline {
+		return time.Now().Add(math.MaxInt64)
+	}
+	return deadline.Add(-min(maxInterval+time.Second, time.Until(deadline)*2/3))
 }
 
 // WaitRefused logs in repeatedly until the password is refused, and so causes one failed login. An unreachable server or a
@@ -100,7 +118,7 @@ func (a Account) WaitRefused(ctx context.Context, password string, progress func
 	})
 }
 
-// Try logs in once. It implements rotation.Options.TryLogin, and fails for good only if no login could succeed.
+// Try logs in once. It fails for good only if no login could succeed.
 func (a Account) Try(ctx context.Context, password string) (bool, error) {
 	switch r := a.try(ctx, a.Engine.login, password); r.verdict {
 	case accepted, noAccess:
@@ -134,6 +152,9 @@ func (a Account) try(ctx context.Context, connect attempt, password string) resu
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	r := connect(ctx, a, password)
+	if r == atLimit {
+		return success
+	}
 	if r.verdict == undecided { // a server may quote a command that it does not know
 		r.reason = strings.ReplaceAll(r.reason, password, "***")
 	}

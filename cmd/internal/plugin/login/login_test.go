@@ -63,7 +63,7 @@ func TestWaitAccepted(t *testing.T) {
 	t.Run("backoff follows only a refusal", func(t *testing.T) {
 		login := &script{verdicts: []verdict{undecided, undecided, refused}}
 		assert.Equal(t, "times out", outcomeOf(t, Account{Engine: Engine{login: login.attempt}, Backoff: 40 * time.Second}.WaitAccepted))
-		assert.Equal(t, 4, login.calls)
+		assert.Equal(t, 5, login.calls, "two at once, two with the backoff between them, and one before the timeout")
 	})
 }
 

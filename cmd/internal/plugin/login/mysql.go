@@ -58,8 +58,15 @@ func (a Account) mysqlResult(err error) result {
 		return a.connectionFailed(err)
 	}
 	switch reply.Number {
-	case 1044, 1049: // inaccessible or unknown database, both checked after the password
+	case 1044: // an inaccessible database, which is checked after the password
+		if a.needsDatabase {
+			return a.databaseDenied("grant it privileges on that database")
+		}
 		return success
+	case 1049: // an unknown database, likewise
+		return success
+	case 1203, 1226: // the account's limits, likewise
+		return atLimit
 	case 1045:
 		return wrongPassword
 	case 3159: // TLS is required

@@ -18,6 +18,7 @@ const (
 	invalidPassword       = "28P01"
 	unknownDatabase       = "3D000"
 	insufficientPrivilege = "42501"
+	tooManyConnections    = "53300"
 	poolerError           = "08P01" // PgBouncer's code for all of its own errors
 )
 
@@ -40,7 +41,7 @@ func postgresConnect(ctx context.Context, a Account, password string) (*pgconn.P
 	config.Host, config.Port, config.Database = a.Host, a.Port, cmp.Or(a.Database, "postgres")
 	config.User, config.Password = a.Username, password
 	config.TLSConfig, config.Fallbacks, config.SSLCertMode, config.SSLNegotiation = a.TLS, nil, "disable", "postgres"
-	config.RuntimeParams = map[string]string{"application_name": "kubectl-credentials"}
+	config.RuntimeParams = map[string]string{"application_name": checkApplication}
 	config.ValidateConnect, config.AfterConnect = nil, nil
 	config.RequireAuth, config.ChannelBinding = "scram-sha-256", "prefer"
 	var authenticated acceptance
@@ -68,6 +69,9 @@ func (a Account) postgresResult(reply *pgconn.PgError, authenticated bool) resul
 	aboutDatabase := reply.Code == unknownDatabase || reply.Code == insufficientPrivilege
 	if aboutDatabase && !authenticated {
 		return result{misconfigured, fmt.Sprintf("%s did not check the password: %v; set --database to one that it serves", a.Address(), reply)}
+	}
+	if reply.Code == tooManyConnections && authenticated {
+		return atLimit
 	}
 	switch reply.Code {
 	case unknownDatabase:

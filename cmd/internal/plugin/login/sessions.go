@@ -2,91 +2,98 @@ package login
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
-	"strconv"
 	"time"
+
+	"github.com/mintlog/mintlog/internal/consumer"
+	"github.com/mintlog/mintlog/internal/switching"
 )
 
-// A session is an open connection. Its client chooses the application name.
-type session struct{ address, application string }
-
-func (s session) String() string {
-	text := s.address
-	if text == "" {
-		text = "an unknown address"
-	}
-	if s.application != "" {
-		text += " (application " + strconv.Quote(s.application) + ")"
-	}
-	return text
+// A monitor lists a server's connections, except its own. It stays connected between samples.
+type monitor interface {
+	sample(ctx context.Context, query switching.SessionQuery) (switching.Sample, error)
+	disconnect()
 }
 
-// A sessionQuery lists the connections of a user, except its own. It fails unless it is sure to see them all.
-type sessionQuery func(ctx context.Context, l *SessionLister, username string, passwords map[string]string) ([]session, error)
+// checkApplication is the application name of the plugin's own connections.
+const checkApplication = "kubectl-credentials"
 
-// A SessionLister asks one server for the connections of a user. It needs no privilege.
-type SessionLister struct {
+// A connector logs in for a monitor or a comparison.
+type connector struct {
 	server Account
 	// refused has the logins that the server has refused. They are not tried again, because that could lock the account of
 	// the very clients that a switch waits for.
-	refused map[[2]string]error
-	// addresses has the client of each PostgreSQL process whose address was looked up.
-	addresses map[string]string
+	refused map[consumer.Login]error
+	// crowded has the time until which a user's remaining connections are left to its clients.
+	crowded map[string]time.Time
 }
 
-// NewSessionLister makes no connection. It ignores the username of the account.
-func NewSessionLister(server Account) (*SessionLister, error) {
-	if server.Engine.sessions == nil {
-		return nil, errors.New("only PostgreSQL, MySQL and MariaDB can list their connections")
-	}
-	return &SessionLister{server: server, refused: map[[2]string]error{}, addresses: map[string]string{}}, nil
+func newConnector(server Account) *connector {
+	return &connector{server: server, refused: map[consumer.Login]error{}, crowded: map[string]time.Time{}}
 }
 
-// List implements rotation.SessionFunc.
-func (l *SessionLister) List(ctx context.Context, username string, passwords map[string]string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-	sessions, err := l.server.Engine.sessions(ctx, l, username, passwords)
-	if err != nil {
-		return nil, err
-	}
-	clients := make([]string, len(sessions))
-	for i, s := range sessions {
-		clients[i] = s.String()
-	}
-	return clients, nil
-}
-
-// connect logs in, unless the server has refused that login before. The function open returns the verdict of a failure.
-func (l *SessionLister) connect(username, password string, open func(Account) (result, error)) error {
-	login := [2]string{username, password}
-	if err := l.refused[login]; err != nil {
+// connect logs in, unless that would harm a client. The function open returns the verdict of a failure.
+func (c *connector) connect(login consumer.Login, open func(Account) (result, error)) error {
+	if err := c.refused[login]; err != nil {
 		return err
 	}
-	account := l.server
-	account.Username = username
-	failure, err := open(account)
-	if err == nil {
-		return nil
+	if c.isCrowded(login.Username) {
+		return crowdedError(login.Username)
 	}
-	if failure.reason == "" { // the password is right
+	failure, err := open(c.server.as(login.Username))
+	switch {
+	case err == nil:
+		return nil
+	case failure == atLimit:
+		c.leaveAlone(login.Username)
+		return crowdedError(login.Username)
+	case failure.reason == "": // the password is right
 		failure.reason = fmt.Sprintf("%v; set --database to one that it may use", err)
 	}
-	err = fmt.Errorf("logging in as %q: %s", username, failure.reason)
+	err = fmt.Errorf("logging in as %q: %s", login.Username, failure.reason)
 	if failure.verdict == refused {
-		l.refused[login] = err
+		c.refused[login] = err
 	}
 	return err
 }
+
+// crowdedPause is long, because each attempt can take a client's last slot for a moment.
+const crowdedPause = 30 * time.Second
+
+func (c *connector) leaveAlone(username string) { c.crowded[username] = time.Now().Add(crowdedPause) }
+
+func (c *connector) isCrowded(username string) bool { return time.Now().Before(c.crowded[username]) }
+
+func crowdedError(username string) error {
+	return fmt.Errorf("%q %w", username, switching.ErrCrowded)
+}
+
+// leavesRoom reports whether a monitor may hold a connection beside those of some clients. One free slot is not enough once
+// there are clients, because they can take it and need another before the next sample.
+func leavesRoom(limit, clients int) bool {
+	if limit <= 0 {
+		return true
+	}
+	free := limit - clients - 1
+	if clients == 0 {
+		return free >= 1
+	}
+	return free >= 2
+}
+
+// wrongServerError is the error for a server whose list of connections is incomplete.
+type wrongServerError string
+
+func (e wrongServerError) Error() string { return string(e) }
+func (wrongServerError) Unwrap() error   { return switching.ErrWrongServer }
 
 // hiddenError is the error for connections that none of the available logins can see.
 type hiddenError string
 
 func (e hiddenError) Error() string { return string(e) }
-func (hiddenError) Unwrap() error   { return errors.ErrUnsupported }
+func (hiddenError) Unwrap() error   { return switching.ErrHidden }
 
 // closeTimeout limits the wait for the server's end of a connection.
 const closeTimeout = time.Second

@@ -10,11 +10,11 @@ metadata: {name: orders-rotation}
 rules:
   - apiGroups: [credentials.cozystack.io]
     resources: [credentials]
-    resourceNames: [orders.blue, orders.green]
+    resourceNames: [orders.orders-blue, orders.orders-green]
     verbs: [get]
   - apiGroups: [credentials.cozystack.io]
     resources: [credentials/mint, credentials/revoke]
-    resourceNames: [orders.blue, orders.green]
+    resourceNames: [orders.orders-blue, orders.orders-green]
     verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -53,18 +53,17 @@ spec:
               command: [/kubectl-credentials]
               args:
                 - switch
-                - orders.blue
-                - orders.green
+                - orders.orders-blue
+                - orders.orders-green
                 - --to-secret=orders-db
                 - --target-kubeconfig=/target/kubeconfig
                 - --target-namespace=apps
                 - --restart=deploy/orders
-                - --strict-pods
+                - --strict # stop at any doubt, and revoke only once the database shows that the clients have moved
                 - --if-older=30d
                 - --address=orders-rw
                 - --database=orders # the login must have CONNECT on it
                 - --tls-ca=/ca/ca.crt
-                - --wait-for-sessions # do not revoke a login that has a connection
               volumeMounts: [{name: ca, mountPath: /ca}, {name: target, mountPath: /target}]
               resources:
                 requests: {cpu: 10m, memory: 32Mi}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/targetref"
 )
 
@@ -32,6 +33,8 @@ type Target struct {
 	Copied      bool   // it is marked for copying to other namespaces
 	// StaleKeys are the keys that hold Previous while a switch is unfinished.
 	StaleKeys []string
+	// Doubts are those about its keys, its other writers and the privileges of a login that is about to be written to it.
+	Doubts []consumer.Doubt
 }
 
 // A Rollback describes the copy of the data that an unfinished switch overwrote.
@@ -59,8 +62,17 @@ const (
 	Pinned          // environment variables or subPath, which never change in a running container
 )
 
-// Containers names the containers that read only a part of the login. See consumer.Usage.
-type Containers struct{ OnlyPassword, Unpaired []string }
+// Containers says what may keep the containers of a pod from getting a whole login.
+type Containers struct {
+	OnlyPassword []Half
+	Doubts       []consumer.Doubt
+	Unread       []string // the ConfigMaps and Secrets that the run may not search for a username
+	// ProxyKey is a key of the Secret with which a proxy in another pod checks logins.
+	ProxyKey string
+}
+
+// A Half is a container that would combine a new password with a username from elsewhere.
+type Half struct{ Container, Remedy string }
 
 // A Pod is a possible client.
 type Pod struct {
@@ -96,15 +108,16 @@ func (p *Pod) restartedFor(l *Login) bool { return annotation.RestartedFor(p.Tok
 
 // A Workload is a Deployment, StatefulSet or DaemonSet.
 type Workload struct {
-	Name       string // KIND/NAME
-	Token      string // of its pod template
-	Reads      bool   // its pod template reads the login from the Secret
-	Containers Containers
-	OtherLogin bool // its pod template may take a login from elsewhere
-	Paused     bool
-	Manual     bool   // its strategy does not replace every pod
-	Rollout    string // why the rollout is incomplete
-	Failed     bool   // the rollout exceeded its progress deadline
+	Name        string // KIND/NAME
+	Token       string // of its pod template
+	Reads       bool   // its pod template reads the login from the Secret
+	Containers  Containers
+	OtherLogin  bool // its pod template may take a login from elsewhere
+	Paused      bool
+	Interrupted bool   // it has no pod for a moment during a restart
+	Manual      bool   // its strategy does not replace every pod
+	Rollout     string // why the rollout is incomplete
+	Failed      bool   // the rollout exceeded its progress deadline
 }
 
 // Workloads returns the workloads that an observation must include.

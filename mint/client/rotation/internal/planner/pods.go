@@ -296,6 +296,9 @@ func (s *situation) checkWorkloads(plan *Plan) *Problem {
 		case !w.Reads:
 			plan.warn("%s does not read the login from secret/%s, so a restart may not change its password", w.Name, s.Secret)
 		}
+		if w.Interrupted {
+			plan.warn("%s stops its last old pod before it starts a new one, so it is down during the restart", w.Name)
+		}
 		if w.Rollout != "" {
 			plan.warn("%s is not healthy and may delay the switch: %s", w.Name, w.Rollout)
 		}

@@ -6,41 +6,56 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/consumer"
 )
 
-// checkContainers returns a problem if a container would get a new password without the new username.
-func (s *situation) checkContainers(plan *Plan, usernameChanges bool) *Problem {
-	var problem *Problem
-	check := func(owner string, use Containers) {
-		for _, container := range use.Unpaired {
-			if !slices.Contains(use.OnlyPassword, container) {
-				plan.warn("the container %s of %s reads only one of username and password from secret/%s, and a switch changes both", container, owner, s.Secret)
-			}
-		}
-		for _, container := range use.OnlyPassword {
-			text := fmt.Sprintf("the container %s of %s reads the password but not the username from secret/%s, and a switch changes both", container, owner, s.Secret)
-			if usernameChanges && s.Leaked == "" {
-				problem = cmp.Or(problem, &Problem{Cause: Invalid, Fix: owner, Text: text + ": have it take its username from the Secret"})
-			} else {
-				plan.warn("%s", text)
-			}
-		}
-	}
+// eachClient visits the template of each workload that the run restarts, and each other pod that reads the login.
+func (s *situation) eachClient(visit func(owner string, use Containers)) {
 	var replaced []string // the workloads whose next pods follow their templates
 	for _, w := range s.Observation.Workloads {
 		reads := w.Reads || s.readsThroughAPI(&w)
 		if reads && slices.Contains(s.workloads, w.Name) {
-			check(w.Name, w.Containers)
+			visit(w.Name, w.Containers)
 			replaced = append(replaced, w.Name)
 		}
 	}
 	for i := range s.Pods {
 		if p := &s.Pods[i]; p.Access != NoAccess && !p.Terminating && !slices.Contains(replaced, p.Owner) {
-			check(cmp.Or(p.Owner, p.String()), p.Containers)
+			visit(cmp.Or(p.Owner, p.String()), p.Containers)
 		}
 	}
+}
+
+// checkContainers returns a problem if a container would get a new password without the new username, or a proxy would
+// refuse it.
+func (s *situation) checkContainers(plan *Plan, usernameChanges bool) *Problem {
+	var problem *Problem
+	s.eachClient(func(owner string, use Containers) {
+		for _, failure := range s.failuresOf(owner, use) {
+			if usernameChanges && s.Leaked == "" {
+				problem = cmp.Or(problem, &Problem{Cause: Invalid, Fix: owner, Text: failure})
+			} else {
+				plan.warn("%s", failure)
+			}
+		}
+		if len(use.Unread) > 0 {
+			plan.warn("%s may get a fixed username from %s, which this run may not read", owner, strings.Join(use.Unread, " or "))
+		}
+	})
 	return problem
+}
+
+// failuresOf describes why a client could not log in after a change of the username.
+func (s *situation) failuresOf(owner string, use Containers) (failures []string) {
+	for _, half := range use.OnlyPassword {
+		failures = append(failures, fmt.Sprintf("the container %s of %s reads the password but not the username from secret/%s, and a switch changes both: %s",
+			half.Container, owner, s.Secret, half.Remedy))
+	}
+	if use.ProxyKey != "" {
+		failures = append(failures, consumer.ProxyDoubt(s.Secret, use.ProxyKey).String())
+	}
+	return failures
 }
 
 // staleKeys returns a clause about the keys that still hold the old login, or "".
@@ -68,24 +83,27 @@ func (s *situation) oldLoginNeeded() bool { return s.checkTargetForRevoke() != n
 func (s *situation) keepOldLogin() Step { return refuse(s.checkTargetForRevoke()) }
 
 // readsThroughAPI reports whether a workload is taken at the user's word: --restart names it, and it shows no other source of
-// a login.
+// a login. --strict assumes nothing.
 func (s *situation) readsThroughAPI(w *Workload) bool {
-	if w.Reads || w.OtherLogin || !slices.Contains(s.Restart, w.Name) {
+	if s.Strict || w.Reads || w.OtherLogin || !slices.Contains(s.Restart, w.Name) {
 		return false
 	}
 	return !s.hasPod(w, func(p *Pod) bool { return p.OtherLogin || p.Access != NoAccess })
 }
 
-// departed returns a pod that was restarted for the current password of l and no longer reads the Secret, or nil. It may
-// read a copy.
+// hasLeft reports whether a pod does not read the Secret, and nothing says that it needs no login.
+func (s *situation) hasLeft(p *Pod) bool {
+	return p.Access == NoAccess && !p.Declared && !p.Terminating && !s.restarted(p)
+}
+
+// departed returns a pod that was restarted for the current password of l and now shows another source of a login, or nil.
+// It may read a copy.
 func (s *situation) departed(l *Login) *Pod {
 	if l == nil || !l.Issued {
 		return nil
 	}
 	for i := range s.Pods {
-		p := &s.Pods[i]
-		excused := p.Access != NoAccess || p.Declared || p.Terminating || s.restarted(p)
-		if !excused && p.restartedFor(l) {
+		if p := &s.Pods[i]; s.hasLeft(p) && p.OtherLogin && p.restartedFor(l) {
 			return p
 		}
 	}
@@ -106,5 +124,6 @@ func (s *situation) checkDeparted(plan *Plan, l *Login) *Problem {
 		plan.warn("%s", s.describeDeparted(p, l))
 		return nil
 	}
-	return &Problem{Cause: InUse, Idle: l.Credential, Text: s.describeDeparted(p, l) + ": if it no longer uses that login, add --idle " + l.Credential}
+	return &Problem{Cause: InUse, Idle: l.Credential, Text: fmt.Sprintf("%s: if it no longer uses that login, add --idle %s, or annotate its pod template with %s=%s",
+		s.describeDeparted(p, l), l.Credential, annotation.KeepsNoLogin, s.Secret)}
 }

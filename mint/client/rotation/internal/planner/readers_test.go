@@ -20,7 +20,7 @@ func verdictOf(check func(*Plan) *Problem) string {
 }
 
 func TestContainerThatReadsOnlyThePassword(t *testing.T) {
-	half := Containers{OnlyPassword: []string{"app"}}
+	half := Containers{OnlyPassword: []Half{{Container: "app"}}}
 	template := []Workload{{Name: "deployment/a", Reads: true, Containers: half}}
 	pods := []Pod{{Name: "a-1", Owner: "deployment/a", Access: Pinned, Containers: half}}
 	for name, c := range map[string]struct {
@@ -48,12 +48,13 @@ func TestPodThatHasLeftTheSecret(t *testing.T) {
 		notDue  bool
 		want    string
 	}{
-		"restarted for the login": {Pod{Token: "b2"}, Request{}, false, "refused"},
-		"restarted for another":   {Pod{Token: "g2"}, Request{}, false, "passed"},
-		"declared":                {Pod{Token: "b2", Declared: true}, Request{}, false, "passed"},
-		"with --idle":             {Pod{Token: "b2"}, Request{Idle: "db.blue"}, false, "passed"},
-		"during a leak":           {Pod{Token: "b2"}, Request{Leaked: "db.green"}, false, "warned"},
-		"while nothing is due":    {Pod{Token: "b2"}, Request{}, true, "warned"},
+		"restarted for the login": {Pod{OtherLogin: true, Token: "b2"}, Request{}, false, "refused"},
+		"restarted for another":   {Pod{OtherLogin: true, Token: "g2"}, Request{}, false, "passed"},
+		"without another source":  {Pod{Token: "b2"}, Request{}, false, "passed"},
+		"declared":                {Pod{OtherLogin: true, Token: "b2", Declared: true}, Request{}, false, "passed"},
+		"with --idle":             {Pod{OtherLogin: true, Token: "b2"}, Request{Idle: "db.blue"}, false, "passed"},
+		"during a leak":           {Pod{OtherLogin: true, Token: "b2"}, Request{Leaked: "db.green"}, false, "warned"},
+		"while nothing is due":    {Pod{OtherLogin: true, Token: "b2"}, Request{}, true, "warned"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := situation{Run: Run{Request: &c.request}, Observation: &Observation{Pods: []Pod{c.pod}}}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/mintlog/mintlog/mint/client/rotation/internal/usage"
 )
 
 // A Record is the state of a switch, stored as JSON on the target Secret. Earlier releases drop the fields they do not know.
@@ -40,6 +42,8 @@ type Record struct {
 	RestartID string `json:"restartID,omitempty"`
 	// Claim is set from before the mint until the update of the Secret.
 	Claim Claim `json:"claim,omitzero"`
+	// Usage is what the database has shown of Previous and Active while the switch is unfinished.
+	Usage usage.Memory `json:"usage,omitzero"`
 }
 
 // A Placement is set if the Secret is not in the namespace of its logins.

@@ -80,7 +80,7 @@ func (s *situation) checkOtherHolders(next *Login) *Problem {
 
 // warnIfUndeclared says that only a declaration stops a switch of the same logins to another Secret.
 func (s *situation) warnIfUndeclared(plan *Plan) {
-	if s.Ref.IsRemote() && s.Logins[0].Declared != s.Ref {
+	if s.Ref.IsRemote() && s.Logins[0].Declared != s.Ref && !s.DeclaresRotation {
 		plan.warn("nothing keeps these logins from being switched to another Secret: declare the rotation in the application's %s annotation, with the secret %q",
 			annotation.Rotations, s.Ref)
 	}

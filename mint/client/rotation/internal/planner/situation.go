@@ -16,6 +16,7 @@ type situation struct {
 	unfinished  bool     // the record has outstanding work, and the Secret still has its username
 	movable     bool     // and the password in the Secret is still the valid one
 	unasked     *Login   // the step depends on its sessions, which were not observed
+	question    Question // about unasked
 }
 
 func (s *situation) derive() {

@@ -48,6 +48,9 @@ func (s *situation) rotate() Step {
 	if problem := s.planSwitch(plan, c); problem != nil {
 		return refuse(problem)
 	}
+	if sessions := c.next.Sessions; sessions != nil && sessions.Awaited != "" && !s.isStoppedByDoubt() {
+		return waitFor(sessions.Awaited, &Problem{Disconnect: c.next.Credential})
+	}
 	record := s.Target.Record
 	record.Claim = Claim{Run: s.ID, Replaces: c.next.Password}
 	s.previous, s.expected.claim, s.moving = c.previous, s.ID, false

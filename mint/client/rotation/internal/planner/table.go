@@ -39,7 +39,7 @@ var table = []row{
 	{"Moving clients, and a key holds the old login or a container reads only the password", "Refuse, and keep the old login", (*situation).oldLoginNeeded, (*situation).keepOldLogin},
 	{"Moving clients, and a workload is not restarted", "Restart it, or wait for its rollout", (*situation).restarting, (*situation).restart},
 	{"Moving clients, and a pod may hold the old login", "Wait", (*situation).oldLoginHeld, (*situation).awaitHolder},
-	{"Moving clients with `--wait-for-sessions`, and the old login has connections or they cannot be listed", "Wait", (*situation).oldLoginConnected, (*situation).awaitSessions},
+	{"Moving clients with `--strict`, and the database has not shown that they have left the old login", "Wait", (*situation).oldLoginConnected, (*situation).awaitSessions},
 	{"Moving clients, and an abort is still possible", "Record that it no longer is", (*situation).abortable, (*situation).commit},
 	{"Moving clients, the old password is unchanged, and nothing suggests unseen clients", "Revoke it", (*situation).revocable, (*situation).revoke},
 	{"Moving clients, and the engine has not applied the revoke", "Wait", (*situation).revokeUnapplied, (*situation).awaitRevoke},
@@ -63,8 +63,13 @@ type Request struct {
 	Leaked      string
 	IfOlder     time.Duration
 
-	WaitForSessions bool
+	Strict           bool // a doubt stops the run
+	WaitForSessions  bool
+	DeclaresRotation bool // the caller does that after the run
 }
+
+// WaitsForSessions reports whether the database's connections can delay the end of a password.
+func (r *Request) WaitsForSessions() bool { return r.WaitForSessions && r.Leaked == "" }
 
 func (r *Request) auto() bool { return r.AutoRestart || r.Leaked != "" }
 
@@ -114,8 +119,9 @@ const (
 type Step struct {
 	Action   Action
 	Record   Record
-	Rollback bool // the Secret has a rollback after this write
-	Login    int  // an index of Observation.Logins
+	Rollback bool     // the Secret has a rollback after this write
+	Login    int      // an index of Observation.Logins
+	Question Question // for Ask
 	Workload string
 	Revoked  string   // the credential that Report calls revoked, which the engine should confirm first
 	Report   []string // to print after the step; for Wait, the reason
@@ -171,9 +177,9 @@ func (r Run) Next(o *Observation) Step {
 	s.derive()
 	for i := 0; ; i++ {
 		if table[i].applies(&s) {
-			step := table[i].next(&s)
+			step := s.weighDoubts(table[i].next(&s))
 			if s.unasked != nil {
-				return Step{Action: Ask, Login: s.index(s.unasked), Then: r}
+				return Step{Action: Ask, Login: s.index(s.unasked), Question: s.question, Then: r}
 			}
 			s.began = true
 			step.Then = s.Run
