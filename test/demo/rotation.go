@@ -24,7 +24,7 @@ const (
 // The first check can also see a query of the running client.
 var waitsOnlyForStraggler = regexp.MustCompile(`has a connection from .*` + straggler)
 
-var switchCommand = []string{"credentials", "switch", "postgres-shop.blue", "postgres-shop.green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
+var switchCommand = []string{"credentials", "switch", "postgres-shop.shop-blue", "postgres-shop.shop-green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
 
 func (s *story) rotate(ctx context.Context) error {
 	if s.postgres == nil {
@@ -44,18 +44,24 @@ func (s *story) rotate(ctx context.Context) error {
 	defer connection.Close(ctx)
 
 	stopClient := s.startClient(ctx)
-	command = append(command, "--restart", "auto", "--wait-for-sessions")
+	stopReport := func() {}
+	command = append(command, "--restart", "auto", "--strict", "--quiet-period", "3s")
 	s.type_("jane", "kubectl "+typed(command))
 	run := s.kubectl(ctx, sandbox.Jane, command...)
 	run.Stderr = writerFunc(func(text []byte) (int, error) {
 		n, err := s.out.Write(text)
 		if waitsOnlyForStraggler.Match(text) && !connection.IsClosed() {
-			s.note("%s finishes and disconnects", straggler)
-			err = errors.Join(err, connection.Close(ctx))
+			s.note("%s reconnects with the new login", straggler)
+			moved, connectErr := s.connect(ctx, straggler)
+			if connectErr == nil {
+				stopReport = func() { _ = moved.Close(ctx) }
+			}
+			err = errors.Join(err, connectErr, connection.Close(ctx))
 		}
 		return n, err
 	})
 	err = run.Run()
+	stopReport()
 	queries, failures := stopClient()
 	fmt.Fprintln(s.out)
 	s.note("the client ran %d queries, and %d failed", queries, len(failures))
@@ -65,9 +71,9 @@ func (s *story) rotate(ctx context.Context) error {
 	return errors.Join(err, errors.Join(failures...))
 }
 
-// prepareRotation leaves the login blue in the target Secret.
+// prepareRotation leaves the login shop_blue in the target Secret.
 func (s *story) prepareRotation(ctx context.Context, firstSwitch []string) error {
-	if _, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "shop", "blue", "green"); err != nil {
+	if _, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "shop", "shop_blue", "shop_green"); err != nil {
 		return err
 	}
 	rbac := s.sandbox.Kubernetes(sandbox.ClusterAdmin, 0).RbacV1()

@@ -156,6 +156,9 @@ func (p *Postgres) serve(ctx context.Context) error {
 	return err
 }
 
+// Restart ends all connections, and keeps the data and the port.
+func (p *Postgres) Restart(ctx context.Context) error { return p.server.Restart(ctx) }
+
 // Stop ends the server and removes its directory if Start made a temporary one. A second call does nothing.
 func (p *Postgres) Stop() error {
 	var err error

@@ -16,7 +16,7 @@ import (
 func TestExampleLoginsMayConnect(t *testing.T) {
 	server, _ := startPostgreSQLWithTLS(t)
 	for _, example := range []struct{ file, database, managedRole, login string }{
-		{"examples/rotation/database.yaml", "orders", "ALTER ROLE blue PASSWORD 'test';", "blue"},
+		{"examples/rotation/database.yaml", "orders", "ALTER ROLE orders_blue PASSWORD 'test';", "orders_blue"},
 		{"kinds/postgres/chart/templates/cluster.yaml", "app", `CREATE USER web PASSWORD 'test' IN ROLE "cozystack:managed";`, "web"},
 	} {
 		t.Run(example.database, func(t *testing.T) {
@@ -30,6 +30,9 @@ func TestExampleLoginsMayConnect(t *testing.T) {
 			require.NoError(t, err)
 			connection, err := pgconn.Connect(t.Context(), fmt.Sprintf("postgresql://%s:test@%s/%s", example.login, server.Address(), example.database))
 			require.NoError(t, err)
+			if example.database == "orders" { // as a migration tool does
+				assert.NoError(t, connection.Exec(t.Context(), "CREATE SCHEMA jobs; CREATE EXTENSION pgcrypto").Close())
+			}
 			assert.NoError(t, connection.Close(t.Context()))
 		})
 	}

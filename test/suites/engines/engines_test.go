@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	} {
 		need.SystemProgram(need.Package, debianPackage, program)
 	}
-	suite.Main(m, 0)
+	suite.Main(m, 6) // the parallel tests mostly wait for a quiet period
 }
 
 func startGallery(ctx context.Context, progress io.Writer) (*engines.Nginx, error) {

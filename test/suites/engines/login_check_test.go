@@ -165,18 +165,28 @@ func TestDocumentedRolesLetBothLoginsUseEachOthersTables(t *testing.T) {
 		defer connection.Close(t.Context())
 		return connection.Exec(t.Context(), sql).Close()
 	}
-	_, err := server.Query(t.Context(), "CREATE DATABASE orders; CREATE USER blue PASSWORD 'test'; CREATE USER green PASSWORD 'test'; GRANT ALL ON SCHEMA public TO blue, green;")
+	const blue, green = "orders_blue", "orders_green"
+	_, err := server.Query(t.Context(), `CREATE DATABASE orders; CREATE USER orders_blue PASSWORD 'test'; CREATE USER orders_green PASSWORD 'test';
+GRANT ALL ON SCHEMA public TO orders_blue, orders_green; CREATE ROLE readers ROLE orders_blue; CREATE SCHEMA orders_blue;
+CREATE TABLE rates (); GRANT SELECT ON rates TO orders_green; CREATE TABLE secured (); CREATE POLICY own ON secured TO orders_blue USING (true);
+ALTER DEFAULT PRIVILEGES FOR ROLE orders_blue GRANT SELECT ON TABLES TO readers;`)
 	require.NoError(t, err)
-	require.NoError(t, as("blue", "CREATE TABLE earlier ()"))
-	require.ErrorContains(t, as("green", "TABLE earlier"), "permission denied")
+	require.NoError(t, as(blue, "CREATE TABLE earlier ()"))
+	require.ErrorContains(t, as(green, "TABLE earlier"), "permission denied")
 
 	page, err := os.ReadFile("../../../docs/guides/rotate-on-a-schedule.md")
 	require.NoError(t, err)
-	recipe := regexp.MustCompile("(?s)```sql\n(.*?)```").FindSubmatch(page)
-	require.NotNil(t, recipe)
-	_, err = server.Query(t.Context(), string(recipe[1]))
-	require.NoError(t, err)
+	var output string
+	for _, recipe := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllSubmatch(page, -1) {
+		rows, err := server.Query(t.Context(), string(recipe[1]))
+		require.NoError(t, err)
+		output += rows
+	}
+	for _, remains := range []string{"table rates", "policy own", "search_path entry orders_blue", "default privileges", "membership in readers"} {
+		assert.Contains(t, output, remains)
+	}
+	assert.NotContains(t, output, "earlier")
 
-	assert.NoError(t, as("green", "TABLE earlier; ALTER TABLE earlier ADD x int; RESET ROLE; CREATE TABLE later ()"))
-	assert.NoError(t, as("blue", "TABLE later; ALTER TABLE later ADD x int"))
+	assert.NoError(t, as(green, "TABLE earlier; ALTER TABLE earlier ADD x int; RESET ROLE; CREATE TABLE later ()"))
+	assert.NoError(t, as(blue, "TABLE later; ALTER TABLE later ADD x int"))
 }

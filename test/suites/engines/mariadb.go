@@ -92,6 +92,14 @@ func (m *MariaDB) Apply(ctx context.Context, username, stored string) error {
 	return err
 }
 
+// Query runs statements as root.
+func (m *MariaDB) Query(ctx context.Context, statements string) (string, error) {
+	return m.query(ctx, "root", m.password, statements)
+}
+
+// Restart ends all connections, and keeps the data and the port.
+func (m *MariaDB) Restart(ctx context.Context) error { return m.process.Restart(ctx) }
+
 // ApplyPlaintext sets a user's password as mariadb-operator does for a User with a passwordSecretKeyRef.
 func (m *MariaDB) ApplyPlaintext(ctx context.Context, username, password string) error {
 	user := quote(username) + "@'%' IDENTIFIED BY " + quote(password) + ";\n"

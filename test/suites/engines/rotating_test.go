@@ -51,7 +51,8 @@ type rotating struct {
 	kube        kubernetes.Interface
 	name        string
 	blue, green string
-	applied     sync.Map // the stored password that the operator has applied, by username
+	applied     sync.Map    // the stored password that the operator has applied, by username
+	rollingOut  atomic.Bool // keeps a rollout from completing
 }
 
 var rotations atomic.Int64
@@ -65,7 +66,7 @@ func newRotating(t *testing.T, s *sandbox.Sandbox, d database) *rotating {
 	r.deploy(t, object{"name": "app", "image": "app", "envFrom": []any{object{"secretRef": object{"name": r.name}}}})
 	var loop sync.WaitGroup
 	loop.Go(func() {
-		for ticks := time.Tick(100 * time.Millisecond); t.Context().Err() == nil; <-ticks {
+		for ticks := time.Tick(250 * time.Millisecond); t.Context().Err() == nil; <-ticks {
 			r.reconcile(t)
 		}
 	})
@@ -94,6 +95,9 @@ func (r *rotating) reconcile(t *testing.T) {
 		if last, _ := r.applied.Load(username); last != stored && assert.NoError(t, r.Apply(ctx, username, stored)) {
 			r.applied.Store(username, stored)
 		}
+	}
+	if r.rollingOut.Load() {
+		return
 	}
 	deployments := r.kube.AppsV1().Deployments(tenant)
 	if d, err := deployments.Get(ctx, r.name, metav1.GetOptions{}); err == nil && d.Status.ObservedGeneration != d.Generation {
@@ -126,13 +130,19 @@ func (r *rotating) secret(t *testing.T, name string) *corev1.Secret {
 
 func (r *rotating) createTarget(t *testing.T, labels, data map[string]string) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: r.name, Labels: labels}, StringData: data}
-	_, err := r.kube.CoreV1().Secrets(tenant).Create(t.Context(), secret, metav1.CreateOptions{})
+	_, err := r.kube.CoreV1().Secrets(tenant).Create(t.Context(), secret, metav1.CreateOptions{FieldManager: "kubectl-create"})
 	require.NoError(t, err)
 }
 
 func (r *rotating) target(t *testing.T) credentials {
-	data := r.secret(t, r.name).Data
-	return credentials{string(data["username"]), string(data["password"])}
+	login, err := r.readTarget(t.Context())
+	require.NoError(t, err)
+	return login
+}
+
+func (r *rotating) readTarget(ctx context.Context) (credentials, error) {
+	secret, err := r.kube.CoreV1().Secrets(tenant).Get(ctx, r.name, metav1.GetOptions{})
+	return credentials{string(secret.Data["username"]), string(secret.Data["password"])}, err
 }
 
 // startSwitch checks logins against the server itself, unless a flag names another address.

@@ -15,7 +15,10 @@ import (
 	"github.com/mintlog/mintlog/test/suites/engines"
 )
 
-const waitForSessions = "--wait-for-sessions"
+const (
+	waitForSessions  = "--wait-for-sessions"
+	shortQuietPeriod = "--quiet-period=1s"
+)
 
 // holdingBlue returns an application whose Secret has a working login of blue.
 func holdingBlue(t *testing.T, s *sandbox.Sandbox, d database) (*rotating, credentials) {
@@ -59,7 +62,7 @@ func TestWaitForSessions(t *testing.T) {
 			green := r.target(t)
 			d.connect(t, d.Address(), green)
 			require.NoError(t, straggler.Close())
-			output := r.startSwitch(t, r.restartFlag(), waitForSessions).requireExit(t, 0).messages()
+			output := r.startSwitch(t, r.restartFlag(), waitForSessions, shortQuietPeriod).requireExit(t, 0).messages()
 			assert.Contains(t, output, "The database shows no connection of "+r.name+"."+r.blue+".\n")
 			assert.Contains(t, output, "The engine refuses the old password.")
 			assert.False(t, r.works(t, blue))
@@ -144,7 +147,7 @@ func TestWaitForSessions(t *testing.T) {
 					require.NoError(t, err)
 					transactions = append(transactions, transaction)
 				}
-				run := r.startSwitch(t, r.restartFlag(), waitForSessions, "--address="+pooler)
+				run := r.startSwitch(t, r.restartFlag(), waitForSessions, shortQuietPeriod, "--address="+pooler)
 				run.awaitMessage(t, `2 from 127.0.0.1 (application "reports")`)
 				require.True(t, r.works(t, blue))
 				for i, client := range clients {
@@ -167,7 +170,7 @@ func (c *conformance) listsSessions(t *testing.T) {
 	defer client.Close()
 	require.NoError(t, client.Ping())
 
-	run := c.withCheck(t, "", "switch", c.name+".blue", c.name+".green", "--to-secret="+c.name+"-sessions", "--idle="+c.name+".blue", "--restart=auto", waitForSessions)
+	run := c.withCheck(t, "", "switch", c.name+".blue", c.name+".green", "--to-secret="+c.name+"-sessions", "--idle="+c.name+".blue", "--restart=auto", waitForSessions, shortQuietPeriod)
 	run.awaitMessage(t, "rejects the password")
 	c.applyAccount(t, "blue")
 	run.awaitMessage(t, `(application "reports")`)
@@ -187,7 +190,7 @@ func (c *conformance) sessionsAndLockout(t *testing.T) {
 func (c *conformance) postgresSessions(t *testing.T) {
 	r, blue := holdingBlue(t, c.sandbox, database{c.engine, c.kind, "pgx"})
 	straggler := r.connect(t, r.Address(), blue)
-	run := r.startSwitch(t, r.restartFlag(), waitForSessions)
+	run := r.startSwitch(t, r.restartFlag(), waitForSessions, shortQuietPeriod)
 	run.awaitMessage(t, `has a connection from 127.0.0.1 (application "reports")`)
 	require.NoError(t, straggler.Close())
 	assert.Contains(t, run.requireExit(t, 0).messages(), "The engine refuses the old password.")

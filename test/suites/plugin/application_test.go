@@ -9,8 +9,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -62,8 +60,7 @@ func newApplication(t *testing.T) *application {
 	a.clients, a.clientNamespace = a.kube, namespace
 	_, err := cluster.InstallRelease(a.ctx, namespace, "DB", short, sandbox.Values("blue", "green"))
 	require.NoError(t, err)
-	cronJob, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy/examples/rotation/cronjob.yaml"))
-	require.NoError(t, err)
+	cronJob := example(t, "cronjob.yaml", "orders")
 	require.NoError(t, cluster.ApplyManifest(a.ctx, namespace, []byte(strings.ReplaceAll(string(cronJob)+`---
 apiVersion: apps/v1
 kind: Deployment
@@ -78,7 +75,7 @@ spec:
 	_, err = a.kube.CoreV1().Secrets(namespace).Create(a.ctx, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: a.name + "-db"},
 		StringData: map[string]string{"username": "blue", "password": a.mint("blue").password, "host": "db"},
-	}, metav1.CreateOptions{})
+	}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 	require.NoError(t, err)
 	a.startPod()
 	nextSecond(t) // switch cannot order events within a second, and the Secret and the pod must predate the test
@@ -106,7 +103,7 @@ func (a *application) secret(suffix string) *corev1.Secret {
 func (a *application) editTarget(edit func(*corev1.Secret)) {
 	secret := a.secret("-db")
 	edit(secret)
-	_, err := a.kube.CoreV1().Secrets(namespace).Update(a.ctx, secret, metav1.UpdateOptions{})
+	_, err := a.kube.CoreV1().Secrets(namespace).Update(a.ctx, secret, metav1.UpdateOptions{FieldManager: "kubectl-edit"})
 	assert.NoError(a.t, err)
 }
 

@@ -41,7 +41,7 @@ type remote struct {
 func example(t *testing.T, file, name string) []byte {
 	manifest, err := os.ReadFile(filepath.Join(cluster.Root(), "deploy/examples/rotation", file))
 	require.NoError(t, err)
-	return []byte(strings.ReplaceAll(string(manifest), "orders", name))
+	return []byte(strings.NewReplacer("orders.orders-", name+".", "orders", name).Replace(string(manifest)))
 }
 
 // newRemote moves an application's clients, with their login.

@@ -16,7 +16,7 @@ import (
 const (
 	database   = "kubectl -n shop get clusters.postgresql.cnpg.io orders"
 	superuser  = `kubectl -n shop exec "$(` + database + ` -o jsonpath='{.status.currentPrimary}')" -c postgres -- psql -XAt -d app -c `
-	switchOnce = "kubectl credentials switch -n shop orders.blue orders.green --to-secret orders-db 2>&1 "
+	switchOnce = "kubectl credentials switch -n shop orders.orders-blue orders.orders-green --to-secret orders-db 2>&1 "
 )
 
 func TestExistingDatabase(t *testing.T) {
@@ -54,8 +54,8 @@ func TestExistingDatabase(t *testing.T) {
 	n.Run(t, `echo "{\"data\": $(kubectl -n shop get secret orders-db -o jsonpath='{.data}')}" > ~/saved`)
 	session := n.Command(t.Context(), login+`"SET ROLE NONE" -c "SELECT pg_sleep(600)"`)
 	require.NoError(t, session.Start())
-	n.Eventually(t, superuser+`"SELECT usename FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep green`)
-	t.Log(n.Run(t, "exec 2>&1\n"+leakProcedure(t)))
+	n.Eventually(t, superuser+`"SELECT usename FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep orders_green`)
+	t.Log(n.Run(t, "exec 2>&1\n"+exampleLogins.Replace(leakProcedure(t))))
 	require.Error(t, session.Wait(), "the leaked session is terminated")
 	noFailures("the leak")
 
@@ -71,12 +71,12 @@ func TestExistingDatabase(t *testing.T) {
 	noFailures("the revert")
 
 	n.Run(t, `kubectl -n shop delete accountset orders
-		kubectl -n shop wait --for=delete secret/orders.blue.account secret/orders.green.account
+		kubectl -n shop wait --for=delete secret/orders.orders-blue.account secret/orders.orders-green.account
 		kubectl apply -n shop -f deploy/examples/rotation/accountset.yaml
-		kubectl -n shop wait --for=create secret/orders.blue.account`)
+		kubectl -n shop wait --for=create secret/orders.orders-blue.account`)
 	n.Eventually(t, "kubectl -n shop get accountset orders | grep MintRequired")
-	n.Eventually(t, "kubectl credentials -n shop wait orders.blue --for applied")
-	require.Contains(t, runJob(t, n, "reapplied"), "Revoked orders.green")
+	n.Eventually(t, "kubectl credentials -n shop wait orders.orders-blue --for applied")
+	require.Contains(t, runJob(t, n, "reapplied"), "Revoked orders.orders-green")
 	n.Run(t, "kubectl -n shop wait --for=condition=Ready accountset/orders")
 
 	n.Run(t, "kubectl -n shop delete deploy/orders --cascade=foreground")

@@ -32,6 +32,12 @@ spec:
           volumeMounts: [{name: results, mountPath: /results}]
       volumes: [{name: results, hostPath: {path: ` + results + `/job, type: DirectoryOrCreate}}]`
 
+// exampleLogins adapts commands for adopt's logins to those of the examples, and adoptedLogins does the reverse.
+var (
+	exampleLogins = strings.NewReplacer("orders.blue", "orders.orders-blue", "orders.green", "orders.orders-green", "'green'", "'orders_green'")
+	adoptedLogins = strings.NewReplacer("orders.orders-", "orders.")
+)
+
 func leakProcedure(t *testing.T) string {
 	t.Helper()
 	return leakGuide.block(t, "sh", "--leaked orders.green")
@@ -44,14 +50,14 @@ func TestLeakedPassword(t *testing.T) {
 	// leakGreen requires that the procedure ends the Secret's password, and that no restartable client notices.
 	leakGreen := func(t *testing.T) string {
 		n.Run(t, saveLogin)
-		require.Equal(t, "green", n.Run(t, psql+"'SELECT session_user'"))
-		output := n.Run(t, "exec 2>&1\n"+leakProcedure(t))
+		require.Equal(t, "orders_green", n.Run(t, psql+"'SELECT session_user'"))
+		output := n.Run(t, "exec 2>&1\n"+exampleLogins.Replace(leakProcedure(t)))
 		t.Log(output)
-		require.Equal(t, 2, strings.Count(output, "The leaked password of orders.green is revoked"))
+		require.Equal(t, 2, strings.Count(output, "The leaked password of orders.orders-green is revoked"))
 		_, err := n.Try(psql + "'SELECT 1'")
 		require.ErrorContains(t, err, "password authentication failed")
 		n.Run(t, saveLogin)
-		require.Equal(t, "blue", n.Run(t, psql+"'SELECT session_user'"))
+		require.Equal(t, "orders_blue", n.Run(t, psql+"'SELECT session_user'"))
 		return output
 	}
 
@@ -61,7 +67,7 @@ func TestLeakedPassword(t *testing.T) {
 		n.Eventually(t, "kubectl -n shop get pods -l app=unschedulable -o jsonpath='{.items[*].status.conditions}' | grep Unschedulable")
 		output := n.Run(t, switchOnce+"--restart auto --timeout 60s || echo exit $?")
 		t.Log(output)
-		for _, want := range []string{"deployment/unschedulable is not healthy", "Wrote orders.green", "exit 7"} {
+		for _, want := range []string{"deployment/unschedulable is not healthy", "Wrote orders.orders-green", "exit 7"} {
 			require.Contains(t, output, want)
 		}
 		leakGreen(t)
@@ -73,7 +79,7 @@ func TestLeakedPassword(t *testing.T) {
 		n.Eventually(t, "grep -q ok "+results+"/job/attempts")
 		require.Contains(t, leakGreen(t), "of job/export cannot be restarted")
 		n.Eventually(t, "grep -q 'password authentication failed' "+results+"/job/attempts")
-		require.Contains(t, n.Run(t, switchOnce+"--restart auto --strict-pods"), "Revoked orders.blue", "the Job's revoked login blocks nothing")
+		require.Contains(t, n.Run(t, switchOnce+"--restart auto --strict-pods"), "Revoked orders.orders-blue", "the Job's revoked login blocks nothing")
 	})
 
 	n.Run(t, "kubectl -n shop delete deploy/orders --cascade=foreground")

@@ -142,7 +142,7 @@ func TestLifeOfAnAdoptedDatabase(t *testing.T) {
 		assert.Contains(t, output, "deployment/api, deployment/java, deployment/web: replace orders-app with orders-db")
 		roles = printedRoles(output)
 		assert.Equal(t, "80", n.Run(t, superuser+`"SELECT rolconnlimit FROM pg_roles WHERE rolname = 'green'"`))
-		assert.Contains(t, run(t, switchOnce+"--to-secret mistyped || echo exit $?"), "exit 2")
+		assert.Contains(t, run(t, adoptedLogins.Replace(switchOnce)+"--to-secret mistyped || echo exit $?"), "exit 2")
 	})
 	stage("rotation", func(t *testing.T) { endsPassword(t, dueRun("first")) })
 	stage("the edited manifests", func(t *testing.T) {

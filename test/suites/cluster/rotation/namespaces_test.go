@@ -67,9 +67,9 @@ func TestClientInAnotherNamespace(t *testing.T) {
 	n.Run(t, `kubectl config set-context east --cluster "$(kubectl config get-clusters | tail -n1)" --user "$(kubectl config get-users | tail -n1)"
 		kubectl -n shop delete cronjob orders-rotation; kubectl -n apps delete role,rolebinding -l mintlog.github.io/rotates=shop.orders
 		kubectl -n apps annotate secret orders-db mintlog.github.io/switch-`)
-	n.Run(t, acrossGuide.block(t, "sh", "accountset orders"))
+	n.Run(t, adoptedLogins.Replace(acrossGuide.block(t, "sh", "accountset orders")))
 	n.Run(t, replace(t, acrossGuide.block(t, "sh", "target.yaml"), "east.example.org:6443", "kubernetes.default.svc"))
-	n.Run(t, "sed 's/--database=orders/--database=app/' deploy/examples/rotation/other-cluster/cronjob.yaml | kubectl apply -n shop -f -")
+	n.Run(t, "sed 's/--database=orders/--database=app/; s/orders[.]orders-/orders./' deploy/examples/rotation/other-cluster/cronjob.yaml | kubectl apply -n shop -f -")
 	ends("green", func() string { return runCopy(t, n, "orders-rotation", "east", "1s") })
 
 	n.Run(t, "kubectl -n apps delete deploy/orders --cascade=foreground")

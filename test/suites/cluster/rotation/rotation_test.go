@@ -67,11 +67,16 @@ func rotateUnderClient(t *testing.T, n *node.Node, switches int) {
 	t.Helper()
 	require.Contains(t, runJob(t, n, "not-due"), "Nothing to do")
 
-	n.Run(t, "sed 's/--if-older=30d/--if-older=1s/' deploy/examples/rotation/cronjob.yaml | kubectl apply -n shop -f -")
 	for i := range switches {
 		n.Run(t, saveLogin)
-		require.Equal(t, []string{"blue", "green"}[i%2], n.Run(t, psql+"'SELECT session_user'"))
-		t.Log(runJob(t, n, fmt.Sprint("switch-", i)))
+		require.Equal(t, []string{"orders_blue", "orders_green"}[i%2], n.Run(t, psql+"'SELECT session_user'"))
+		log := n.Run(t, replace(t, scheduleGuide.block(t, "sh", "rotate-now"), "rotate-now", fmt.Sprint("switch-", i)))
+		t.Log(log)
+		assert.Regexp(t, `had none in the last \S+, and orders\S+ is in use`, log)
+		assert.NotContains(t, log, "Warning")
+		if i == 0 { // only the first one needs the default
+			n.Run(t, `kubectl -n shop patch cronjob orders-rotation --type json -p '[{"op": "add", "path": "/spec/jobTemplate/spec/template/spec/containers/0/args/-", "value": "--quiet-period=5s"}]'`)
+		}
 		_, err := n.Try(psql + "'SELECT 1'")
 		require.ErrorContains(t, err, "password authentication failed", "the old password after switch %d", i+1)
 	}
@@ -85,7 +90,7 @@ func rotateUnderClient(t *testing.T, n *node.Node, switches int) {
 	assert.Equal(t, strconv.Itoa(logins)+"|2", n.Run(t, psql+"'SELECT count(*), count(DISTINCT login) FROM writes'"))
 	t.Logf("%d successful logins across %d switches", logins, switches)
 
-	for _, name := range []string{"orders.blue", "orders.green"} { // each switch mints one and revokes the other
+	for _, name := range []string{"orders.orders-blue", "orders.orders-green"} { // each switch mints one and revokes the other
 		n.Run(t, "kubectl credentials -n shop wait --for attributed "+name)
 		users := n.Run(t, fmt.Sprintf("kubectl -n shop get credential %s -o jsonpath='{.status.history[:%d].by} {.status.findings}'", name, switches))
 		assert.Equal(t, strings.Repeat("system:serviceaccount:shop:orders-rotation ", switches), users+" ")
@@ -98,7 +103,7 @@ func checkNamedAccess(t *testing.T, n *node.Node) {
 	canI := func(serviceAccount, request string) string {
 		return n.Run(t, "kubectl auth can-i -n shop "+request+" --as system:serviceaccount:mintlog:"+serviceAccount+" || true")
 	}
-	require.Equal(t, "yes", canI("mintlog", "get secret/orders.blue.account"))
+	require.Equal(t, "yes", canI("mintlog", "get secret/orders.orders-blue.account"))
 	others := strings.Fields(n.Run(t, `kubectl -n shop get secrets -l '!credentials.cozystack.io/account' -o name`))
 	require.Contains(t, others, "secret/orders-db")
 	for _, serviceAccount := range strings.Fields(n.Run(t, "kubectl -n mintlog get serviceaccounts -o jsonpath='{.items[*].metadata.name}'")) {
@@ -116,8 +121,8 @@ func switchOtherWorkloads(t *testing.T, n *node.Node) {
 		n.Apply(t, strings.NewReplacer("Deployment", kind, "app: orders", "app: "+kind).Replace(deployment))
 		n.Run(t, "kubectl -n shop rollout status --timeout 3m "+kind+"/orders")
 	}
-	require.Contains(t, n.Run(t, "kubectl credentials switch -n shop orders.blue orders.green --to-secret orders-db --restart sts/orders,ds/orders 2>&1"),
-		"Revoked orders.blue")
+	require.Contains(t, n.Run(t, "kubectl credentials switch -n shop orders.orders-blue orders.orders-green --to-secret orders-db --restart sts/orders,ds/orders 2>&1"),
+		"Revoked orders.orders-blue")
 	n.Run(t, "kubectl -n shop delete sts/orders ds/orders --cascade=foreground")
 	assert.Equal(t, "ok", n.Run(t, "sort -u "+results+"/attempts"))
 }
@@ -128,7 +133,6 @@ func followGuide(t *testing.T, n *node.Node) {
 	createDatabase := scheduleGuide.block(t, "sh", "rotation/database.yaml")
 	firstSwitch := scheduleGuide.block(t, "sh", "credentials switch")
 	schedule := scheduleGuide.block(t, "sh", "rotation/cronjob.yaml")
-	manualSwitch := scheduleGuide.block(t, "sh", "--if-older")
 
 	install(t, n)
 	n.Run(t, createDatabase)
@@ -139,7 +143,6 @@ func followGuide(t *testing.T, n *node.Node) {
 	n.Run(t, "kubectl -n shop rollout status deploy/orders --timeout 3m")
 	n.Run(t, schedule)
 	n.Run(t, `kubectl -n shop patch cronjob orders-rotation -p '{"spec": {"suspend": true}}'`) // only the test starts Jobs
-	n.Run(t, manualSwitch)
 }
 
 // runJob runs a Job from the CronJob, requires its first pod to succeed, and returns the pod's log.
