@@ -41,10 +41,13 @@ test: servers ## run the unit tests and the main end-to-end tests
 test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database engines, HA and fault injection
 	./test/tools/suite.sh extended
 
-# The race detector allocates, so the tests that count allocations run only in "make test".
-test-race: servers ## run the race detector on store, ingest, projector and mint/informers (needs gcc)
-	CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory \
-		./store/... ./ingest/... ./projector/... ./mint/informers
+# The race detector allocates, so the tests that count allocations run only in "make test". It also makes tests several times
+# slower, so most of mint and cmd runs only the short ones.
+RACE := CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory
+RACE_WITH_SERVERS := ./mint/controller ./store/... ./ingest/... ./projector/... ./mint/credential ./mint/informers ./mint/kms
+test-race: tools ## run the race detector on store, ingest, projector, mint and cmd (needs gcc)
+	$(RACE) $(RACE_WITH_SERVERS)
+	$(RACE) -short $(filter-out $(shell go list $(RACE_WITH_SERVERS)),$(shell go list ./cmd/... ./mint/...))
 
 test-cluster: ## test the chart in real pods; TEST=NAME runs one test (needs root)
 	@./test/tools/cluster.sh run '$(TEST)' $(ARGS)
