@@ -45,9 +45,11 @@ test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database 
 # slower, so most of mint and cmd runs only the short ones.
 RACE := CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory
 RACE_WITH_SERVERS := ./mint/controller ./store/... ./ingest/... ./projector/... ./mint/credential ./mint/informers ./mint/kms
+# These start no goroutine, and their generated tests would take minutes.
+RACE_OMITTED := ./cmd/internal/audit/exposure ./cmd/internal/plugin/adopt ./cmd/mintlog-audit ./mint/format
 test-race: tools ## run the race detector on store, ingest, projector, mint and cmd (needs gcc)
 	$(RACE) $(RACE_WITH_SERVERS)
-	$(RACE) -short $(filter-out $(shell go list $(RACE_WITH_SERVERS)),$(shell go list ./cmd/... ./mint/...))
+	$(RACE) -short $(filter-out $(shell go list $(RACE_WITH_SERVERS) $(RACE_OMITTED)),$(shell go list ./cmd/... ./mint/...))
 
 test-cluster: ## test the chart in real pods; TEST=NAME runs one test (needs root)
 	@./test/tools/cluster.sh run '$(TEST)' $(ARGS)
