@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -60,18 +61,56 @@ func (h *house) checkSpans(ctx context.Context) error {
 	})
 }
 
-func (h *house) verifyReport(ctx context.Context) (*verify.Report, error) {
+// A verification is the report and the exit status of one run of mintlog verify.
+type verification struct {
+	verify.Report
+	exitStatus int
+}
+
+func (h *house) verifyReport(ctx context.Context) (*verification, error) {
 	out, failed := h.Output(ctx, sandbox.ClusterAdmin, "mintlog", append([]string{"verify", "-o=json"}, h.keyFlags()...)...)
-	var report verify.Report
-	if err := json.Unmarshal([]byte(out), &report); err != nil {
+	var v verification
+	if err := json.Unmarshal([]byte(out), &v.Report); err != nil {
 		return nil, errors.Join(failed, err)
 	}
-	return &report, nil
+	if exit, hasExited := errors.AsType[*exec.ExitError](failed); hasExited {
+		v.exitStatus = exit.ExitCode()
+		return &v, ctx.Err()
+	}
+	return &v, failed
+}
+
+// accusedHistories returns the accounts for which verify fails.
+func (v *verification) accusedHistories() (accusations []string) {
+	for _, different := range v.Histories {
+		accusations = append(accusations, fmt.Sprintf("a history differs: %+v", different))
+	}
+	for _, u := range v.Unverified {
+		if u.Fatal || u.Reason == verify.ReasonBrokenLedger {
+			accusations = append(accusations, fmt.Sprintf("%s is unverified (%s): %s", u.Credential, u.Reason, u.Message))
+		}
+	}
+	return accusations
+}
+
+// checkExitStatus requires status 1 if the report has a difference or a fatal doubt, and 0 otherwise.
+func (v *verification) checkExitStatus() error {
+	hasDifference := len(v.Log.Differences)+len(v.Histories) > 0
+	hasFatalDoubt := slices.ContainsFunc(v.Log.Doubts, func(d archive.Doubt) bool { return d.Fatal })
+	hasFatalAccount := slices.ContainsFunc(v.Unverified, func(u verify.Unverified) bool { return u.Fatal })
+	want := 0
+	if hasDifference || hasFatalDoubt || hasFatalAccount {
+		want = 1
+	}
+	if v.exitStatus != want {
+		return fmt.Errorf("the exit status is %d, but its report calls for %d", v.exitStatus, want)
+	}
+	return nil
 }
 
 // verify runs mintlog verify, and returns where its report differs from what the forgeries explain.
 func (h *house) verify(ctx context.Context) (rows, histories []string, err error) {
-	var report *verify.Report
+	var report *verification
 	var before, after []map[string]string // forged rows
 	list := func(into *[]map[string]string) error {
 		return attempt(func(t require.TestingT) {
@@ -113,9 +152,10 @@ func (h *house) verify(ctx context.Context) (rows, histories []string, err error
 			rows = append(rows, d.Message)
 		}
 	}
-	for _, different := range report.Histories {
-		histories = append(histories, fmt.Sprintf("a history differs: %+v", different))
+	if err := report.checkExitStatus(); err != nil {
+		rows = append(rows, err.Error())
 	}
+	histories = report.accusedHistories()
 	if report.Result == verify.Tampered && len(report.Log.Differences)+len(rows)+len(histories) == 0 {
 		rows = append(rows, "the result is Tampered, but nothing was forged")
 	}
