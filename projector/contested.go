@@ -31,9 +31,9 @@ func (l *Loop) contested(a Account, entry ledger.Entry, evidence []event.Event) 
 		began := rival.RequestReceivedTimestamp
 		// This ends before the RequestReceived event settles, by a margin that allows for clock skew.
 		running := l.clock.Since(began) < l.intents.settle-l.unanswered.settle
-		return running || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool {
+		return running || slices.ContainsFunc(coverage.OnlyOfProjector(a.Gaps), func(g gap.Gap) bool {
 			from, until := g.Window() // a replay of the gap brings these events again
-			return g.Source == gap.Projector && g.Open() && !began.Before(from) && !began.After(until)
+			return !began.Before(from) && !began.After(until)
 		})
 	})
 }

@@ -27,6 +27,7 @@ import (
 	"slices"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -98,7 +99,7 @@ func (a Account) attribute(entry ledger.Entry, events []event.Event) ([]history.
 			return kept, conflicts
 		}
 		// The end of the request is missing. Where others began one like it, or more is missing, it may be another's.
-		if len(others) > 0 || slices.ContainsFunc(a.Gaps, func(g gap.Gap) bool { return g.Open() && g.Explains(entry.At) }) {
+		if _, isInGap := coverage.MayHideEvent(a.Gaps, entry.At); isInGap || len(others) > 0 {
 			return nil, nil
 		}
 	}

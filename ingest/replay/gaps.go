@@ -53,8 +53,10 @@ func (r *Replay) covers(ctx context.Context, g gap.Gap, all []gap.Gap) (covered 
 		return false, "it ends before --since", nil
 	case r.whyOutOfRange(from, until) != "":
 		return false, r.whyOutOfRange(from, until), nil
-	case g.Source == gap.Projector && !slices.ContainsFunc(all, func(other gap.Gap) bool { return missingFromArchive(other, g) }):
+	case coverage.KindOf(g).ClosedBy.OwnRows && !slices.ContainsFunc(all, func(other gap.Gap) bool { return missingFromArchive(other, g) }):
 		return r.archiverHasPassed(ctx, g)
+	case !coverage.KindOf(g).ClosedBy.OtherPipeline:
+		return false, "no replay from VictoriaLogs closes this kind of gap", nil
 	}
 	// mintlog's own rows came through the ingest that has the gap, so only another pipeline can cover it.
 	switch w, err := r.Archive.Witness(ctx, g.From, g.End(), r.Silence); {
@@ -109,7 +111,7 @@ func (r *Replay) archiverHasPassed(ctx context.Context, g gap.Gap) (covered bool
 
 // missingFromArchive reports whether other is an open gap of the archiver that overlaps g.
 func missingFromArchive(other, g gap.Gap) bool {
-	return other.Open() && !other.OfLog() && !other.End().Before(g.From) && !g.End().Before(other.From)
+	return other.Open() && coverage.IsOnlyOfArchive(other) && !other.End().Before(g.From) && !g.End().Before(other.From)
 }
 
 func (r *Replay) closeGaps(ctx context.Context, results []GapResult) error {

@@ -75,7 +75,7 @@ func (r *Replay) checkGapsAgainst(ctx context.Context, log Log) (results []GapRe
 	if err != nil {
 		return nil, err
 	}
-	for _, g := range log.Probing.WithHoles(recorded, time.Now()) {
+	for _, g := range coverage.Assess(recorded, log.Probing, time.Now()).Gaps {
 		if !g.Open() {
 			continue
 		}

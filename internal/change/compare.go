@@ -11,7 +11,6 @@ import (
 	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
-	"github.com/mintlog/mintlog/store/gap"
 )
 
 // maxRevision keeps a forged row from making the next revision overflow.
@@ -160,14 +159,4 @@ func (c *Comparison) describes(s *Stored, id string, change *attribution.Change)
 	by040 := *change
 	by040.Corroborate(attribution.Corroboration{Attributed: true}) // it took any commit for proof of the user
 	return change.Presumed() && says(&by040)
-}
-
-// SignedGaps returns the gaps in the signed events, all open: a replay closes a gap with unsigned events, which no row
-// rests on. The archive lacks nothing in a gap of the projector.
-func SignedGaps(gaps []gap.Gap) []gap.Gap {
-	gaps = slices.DeleteFunc(slices.Clone(gaps), func(g gap.Gap) bool { return g.Source == gap.Projector })
-	for i := range gaps {
-		gaps[i].ClosedAt = time.Time{}
-	}
-	return gaps
 }

@@ -62,7 +62,7 @@ func (a Accepted) Overlay(recorded []gap.Gap) []gap.Gap {
 			case g.Open() && accepted.Covers(*g):
 				g.AcceptedAt, g.AcceptedReason = accepted.AcceptedAt, accepted.AcceptedReason
 				listed = listed || g.Covers(accepted)
-			case !g.Open() && !isExact(g.Source) && g.Identity() == accepted.Identity() && !g.End().Before(accepted.End()):
+			case !g.Open() && !KindOf(*g).IsExact && g.Identity() == accepted.Identity() && !g.End().Before(accepted.End()):
 				listed = true // a replay has recovered it after all
 			}
 		}
@@ -72,9 +72,4 @@ func (a Accepted) Overlay(recorded []gap.Gap) []gap.Gap {
 	}
 	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
 	return all
-}
-
-// Outstanding returns the gaps that are neither closed nor accepted.
-func Outstanding(gaps []gap.Gap) []gap.Gap {
-	return slices.DeleteFunc(slices.Clone(gaps), func(g gap.Gap) bool { return !g.Open() || !g.AcceptedAt.IsZero() })
 }

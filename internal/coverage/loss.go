@@ -11,12 +11,6 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 )
 
-const (
-	batchPrefix  = gap.Archive + "batch "
-	rowsPrefix   = gap.Archive + "rows "
-	changePrefix = gap.Archive + "change "
-)
-
 // Batches is a range of batches in one series of seals. Both bounds are inclusive.
 type Batches struct {
 	Series      string
@@ -57,18 +51,13 @@ func RowsSource(series string, number int, digests []byte) string {
 // ChangeSource is the source of a gap that consists of the rows of one ledger entry.
 func ChangeSource(entryID string) string { return changePrefix + entryID }
 
-// IsChange reports whether a source is a ChangeSource.
-func IsChange(source string) bool { return strings.HasPrefix(source, changePrefix) }
-
-// isExact reports whether a source alone says what is missing. The times of such a gap are only an estimate.
-func isExact(source string) bool {
-	return strings.HasPrefix(source, batchPrefix) || strings.HasPrefix(source, rowsPrefix) || IsChange(source)
-}
+// IsChange reports whether a gap consists of the rows of one ledger entry.
+func IsChange(g gap.Gap) bool { return KindOf(g).Source == changePrefix }
 
 // LossID is the name by which an operator selects a gap. It changes when the gap grows, so nobody accepts more than they saw.
 func LossID(g gap.Gap) string {
 	extent := g.Source
-	if !isExact(g.Source) {
+	if !KindOf(g).IsExact {
 		extent = g.End().UTC().Format(time.RFC3339Nano) + " " + g.Identity()
 	}
 	sum := sha256.Sum256([]byte(extent))

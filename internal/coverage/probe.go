@@ -125,7 +125,7 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 		return recorded
 	}
 	if p.hasNoArchive(recorded) { // nothing can be missing from it until it is enabled
-		return slices.DeleteFunc(slices.Clone(recorded), func(g gap.Gap) bool { return g.Source == DisabledSource })
+		return selectGaps(recorded, func(g gap.Gap) bool { return !KindOf(g).IsIntended })
 	}
 	marks := NewWatermarks(p.Periods, time.Time{})
 	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
@@ -137,17 +137,9 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 	return all
 }
 
-// DisabledSource is the source of the gap that grows while mintlog runs without VictoriaLogs.
-const DisabledSource = gap.Archive + "disabled"
-
-// WasDisabled reports whether mintlog ran without VictoriaLogs at some time between from and until.
-func WasDisabled(gaps []gap.Gap, from, until time.Time) bool {
-	return slices.ContainsFunc(gaps, func(g gap.Gap) bool { return g.Source == DisabledSource && g.From.Before(until) && g.End().After(from) })
-}
-
 // hasNoArchive reports whether no probe has ever been archived, and the newest ones were not meant to be.
 func (p Probing) hasNoArchive(recorded []gap.Gap) bool {
-	return len(p.Periods) == 0 && WasDisabled(recorded, p.SentAt.Add(-p.Patience(0)), p.SentAt)
+	return len(p.Periods) == 0 && wasDisabled(recorded, p.SentAt.Add(-p.Patience(0)), p.SentAt)
 }
 
 // Unreached returns the addresses that have not answered for longer than a restart of kube-apiserver takes.

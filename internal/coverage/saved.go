@@ -35,7 +35,7 @@ func (p Probing) WhyNotFilled(g gap.Gap, log SavedLog) string {
 		return "it still grows: run mintlog doctor"
 	case IsHole(g):
 		return p.whyHoleIsNotFilled(g, log)
-	case !strings.HasPrefix(g.Source, "file:"):
+	case !KindOf(g).ClosedBy.SavedLog:
 		return "it is not in one kube-apiserver's log file"
 	case g.From.IsZero():
 		return "its start is unknown: pass --nothing-before if nothing is missing before --since"

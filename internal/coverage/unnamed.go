@@ -1,7 +1,6 @@
 package coverage
 
 import (
-	"slices"
 	"time"
 
 	"github.com/mintlog/mintlog/store/gap"
@@ -25,15 +24,14 @@ func (p Probing) WithoutEvents(recorded []gap.Gap, now time.Time, inTransit bool
 	if inTransit {
 		patience = 0
 	}
-	return slices.DeleteFunc(slices.Clone(p.withHoles(recorded, now, patience)), func(g gap.Gap) bool { return !ConcernsHistories(g) })
+	return selectGaps(p.withHoles(recorded, now, patience), hidesName)
 }
 
-// ConcernsHistories reports whether a gap is open, and may have kept events from the projector.
-func ConcernsHistories(g gap.Gap) bool {
-	if !g.Open() {
-		return false
-	}
-	return g.OfLog() || IsHole(g)
+func hidesName(g gap.Gap) bool { return g.Open() && KindOf(g).HidesName }
+
+// Excuse returns the gap because of which the user of a password that was stored at a time is not known yet.
+func Excuse(gaps []gap.Gap, stored time.Time) (gap.Gap, bool) {
+	return findGap(gaps, func(g gap.Gap) bool { return hidesName(g) && OfGap(g).MayHideRequest(stored) })
 }
 
 // UnknownProbes is the gap of a reader who does not know yet which probes got through.

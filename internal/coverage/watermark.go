@@ -101,16 +101,6 @@ func holeSpan(from, until time.Time) Span {
 // UnprovenNote is what an answer says if probes are not required yet.
 const UnprovenNote = "Coverage is unproven: no probe has got through the audit log since the upgrade. Run mintlog doctor."
 
-// probeSource is the source of the gap that an overdue hole is. Such a gap follows from the periods and is not stored, so
-// late probes remove it.
-const probeSource = gap.Archive + "probes"
-
-// IsHole reports whether a gap consists of missing probes.
-func IsHole(g gap.Gap) bool { return g.Source == probeSource }
-
-// IsOngoing reports whether a gap is the time since the newest probe. It still grows, so it cannot be accepted.
-func IsOngoing(g gap.Gap) bool { return IsHole(g) && g.Until.IsZero() }
-
 // replayMargin is how far a hole can reach beyond the loss that caused it: to the probes before and after that.
 const replayMargin = time.Minute
 
@@ -126,7 +116,7 @@ func isSettled(hole gap.Gap, gaps []gap.Gap) bool {
 		if isOfAnotherNode := g.Node != "" && hole.Node != "" && g.Node != hole.Node; isOfAnotherNode {
 			return false
 		}
-		recovered := !g.Open() && g.OfLog() && g.Source != gap.Projector && !g.From.IsZero()
+		recovered := !g.Open() && isOfLog(g) && !g.From.IsZero()
 		return recovered && !hole.From.Before(g.From.Add(-replayMargin)) && !hole.Until.After(g.End().Add(replayMargin))
 	})
 }

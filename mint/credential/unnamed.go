@@ -43,12 +43,7 @@ func (v viewer) gapAt(stored time.Time) (gap.Gap, bool) {
 	if v.gaps == nil {
 		return gap.Gap{}, false
 	}
-	for _, g := range v.gaps.OpenGaps() {
-		if coverage.ConcernsHistories(g) && coverage.OfGap(g).MayHideRequest(stored) {
-			return g, true
-		}
-	}
-	return gap.Gap{}, false
+	return coverage.Excuse(v.gaps.OpenGaps(), stored)
 }
 
 // gapMessage is for tenants, so it names no node.

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
@@ -48,7 +46,8 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 	_, f.before, err = d.Stream.Inspect(ctx)
 	if err == nil {
 		f.gaps, err = d.Stream.Gaps(ctx)
-		f.gaps = d.acceptedLosses(ctx).Overlay(f.gaps)
+		stored, _ := d.readLosses(ctx) // without the acceptances, every open gap is reported
+		f.gaps = stored.Accepted.Overlay(f.gaps)
 	}
 	for began := time.Now(); err == nil; {
 		f.streams, f.after, err = d.Stream.Inspect(ctx)
@@ -63,16 +62,6 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 		}
 	}
 	return []Finding{fail("check that NATS runs with JetStream, that --nats is reachable from this machine, and that --nats-credentials allows inspecting the streams", "cannot inspect the stream: %s", words(err))}
-}
-
-// acceptedLosses returns none if they cannot be read, so that every open gap is reported.
-func (d *Doctor) acceptedLosses(ctx context.Context) coverage.Accepted {
-	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, coverage.ConfigMapName, metav1.GetOptions{})
-	if err != nil {
-		return nil
-	}
-	accepted, _ := coverage.ParseAccepted(configMap.Annotations)
-	return accepted
 }
 
 // stands reports whether something waited for a consumer at the first look, and it has handled nothing until the last.

@@ -1,11 +1,8 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
-	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
@@ -24,20 +21,19 @@ func (d *Doctor) checkCoverage(ctx context.Context, _ *cluster) []Finding {
 	return slices.Concat([]Finding{d.checkWatermark(ctx, probing)}, judgeReach(probing), judgeGaps(gaps))
 }
 
-// readCoverage returns the gaps that "mintlog gaps" lists, except those that another finding reports.
-func (d *Doctor) readCoverage(ctx context.Context) (probing coverage.Probing, gaps []gap.Gap, err error) {
+func (d *Doctor) readLosses(ctx context.Context) (coverage.Records, error) {
 	configMap, err := d.client.CoreV1().ConfigMaps(d.Identities.Namespace).Get(ctx, coverage.ConfigMapName, metav1.GetOptions{})
 	if err != nil {
-		return probing, nil, err
+		return coverage.Records{}, err
 	}
-	accepted, err := coverage.ParseAccepted(configMap.Annotations)
-	err = errors.Join(err,
-		json.Unmarshal([]byte(cmp.Or(configMap.Data[coverage.ProbingKey], "{}")), &probing),
-		json.Unmarshal([]byte(cmp.Or(configMap.Data[coverage.GapsKey], "[]")), &gaps))
-	return probing, slices.DeleteFunc(probing.WithHoles(accepted.Overlay(gaps), d.now()), func(g gap.Gap) bool {
-		isInStreamCheck := d.Stream != nil && !coverage.IsHole(g)
-		return isInStreamCheck || coverage.IsOngoing(g)
-	}), err
+	return coverage.Decode(configMap.Data, configMap.Annotations)
+}
+
+// readCoverage returns the gaps that "mintlog gaps accept" lists, except those that the stream check reports.
+func (d *Doctor) readCoverage(ctx context.Context) (probing coverage.Probing, gaps []gap.Gap, err error) {
+	stored, err := d.readLosses(ctx)
+	isInStreamCheck := func(g gap.Gap) bool { return d.Stream != nil && !coverage.IsHole(g) }
+	return stored.Probing, slices.DeleteFunc(coverage.Assess(stored.Gaps, stored.Probing, d.now()).Acceptable(), isInStreamCheck), err
 }
 
 func (d *Doctor) checkWatermark(ctx context.Context, probing coverage.Probing) Finding {

@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -67,28 +68,26 @@ func Read(ctx context.Context, configMaps corev1client.ConfigMapInterface) (*Rec
 	if err != nil {
 		return nil, fmt.Errorf("read the %s ConfigMap: %w", ConfigMapName, err)
 	}
-	r, err := decode(configMap)
+	r, err := decodeWith(configMap, configMap.Annotations)
 	if err != nil {
 		return nil, err
 	}
 	if r.Revoked, err = archive.ParsePublicKeys(configMap.Annotations[RevokedKeysAnnotation]); err != nil {
 		return nil, fmt.Errorf("annotation %s of the %s ConfigMap: %w", RevokedKeysAnnotation, ConfigMapName, err)
 	}
-	accepted, err := coverage.ParseAccepted(configMap.Annotations)
-	if err != nil {
-		return nil, err
-	}
-	r.Gaps = accepted.Overlay(r.Gaps)
 	return r, nil
 }
 
-func decode(configMap *corev1.ConfigMap) (*Record, error) {
+// decode leaves out the accepted losses, which the projector must not write back as gaps.
+func decode(configMap *corev1.ConfigMap) (*Record, error) { return decodeWith(configMap, nil) }
+
+func decodeWith(configMap *corev1.ConfigMap, annotations map[string]string) (*Record, error) {
 	if v, ok := configMap.Data[versionKey]; ok && v != version {
 		return nil, fmt.Errorf("the %s ConfigMap has format %q: %w", ConfigMapName, v, archive.ErrNewerFormat)
 	}
 	keys, err := archive.ParsePublicKeys(configMap.Data[publicKeysKey])
 	r := &Record{Created: configMap.CreationTimestamp.Time, Heads: archive.Heads{}, Keys: keys, HasGaps: configMap.Data[gapsKey] != ""}
-	for key, into := range map[string]any{headsKey: &r.Heads, gapsKey: &r.Gaps, coverage.ProbingKey: &r.Probing, changeRowsKey: &r.ChangeRows} {
+	for key, into := range map[string]any{headsKey: &r.Heads, changeRowsKey: &r.ChangeRows} {
 		if text, ok := configMap.Data[key]; ok {
 			err = errors.Join(err, json.Unmarshal([]byte(text), into))
 		}
@@ -96,6 +95,11 @@ func decode(configMap *corev1.ConfigMap) (*Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the %s ConfigMap is invalid: %w", ConfigMapName, err)
 	}
+	losses, err := coverage.Decode(configMap.Data, annotations)
+	if err != nil {
+		return nil, err
+	}
+	r.Gaps, r.Probing = losses.Gaps, losses.Probing
 	return r, nil
 }
 
@@ -144,8 +148,5 @@ func contains(keys []ed25519.PublicKey, key ed25519.PublicKey) bool {
 
 // OpenGaps returns the open gaps that may hide requests received in [start, end). A zero time is an open end.
 func (r *Record) OpenGaps(start, end time.Time) []gap.Gap {
-	return slices.DeleteFunc(slices.Clone(r.Gaps), func(g gap.Gap) bool {
-		from, until := g.Window()
-		return !g.Open() || until.Before(start) || !end.IsZero() && !from.Before(end)
-	})
+	return attribution.OpenGaps(r.Gaps, start, end)
 }

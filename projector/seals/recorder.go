@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
-	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -93,26 +91,14 @@ func (r *Recorder) measure(ctx context.Context, configMap *corev1.ConfigMap) err
 		r.unaccepted.Reset()
 		return nil
 	}
-	accepted, invalid := coverage.ParseAccepted(configMap.Annotations)
-	record, unreadable := decode(configMap)
-	if err = errors.Join(invalid, err, unreadable); err != nil {
+	stored, invalid := coverage.Decode(configMap.Data, configMap.Annotations)
+	if err = errors.Join(err, invalid); err != nil {
 		r.unaccepted.Reset()
 		return err
 	}
-	gaps = record.Probing.WithHoles(accepted.Overlay(gaps), time.Now())
-	r.unaccepted.WithLabelValues().Set(float64(len(alerting(gaps))))
+	assessment := coverage.Assess(stored.Accepted.Overlay(gaps), stored.Probing, time.Now())
+	r.unaccepted.WithLabelValues().Set(float64(len(assessment.Alerting())))
 	return nil
-}
-
-// alerting returns the outstanding gaps, except the time without an archive, and those that MintlogWatermarkStale or
-// MintlogArchiveDropped reports.
-func alerting(gaps []gap.Gap) []gap.Gap {
-	return slices.DeleteFunc(coverage.Outstanding(gaps), func(g gap.Gap) bool {
-		if coverage.IsHole(g) {
-			return coverage.IsOngoing(g) || coverage.WasDisabled(gaps, g.From, g.Until)
-		}
-		return !g.OfLog()
-	})
 }
 
 func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) error {

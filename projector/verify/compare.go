@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/projector"
 	"github.com/mintlog/mintlog/store/archive"
@@ -283,10 +284,8 @@ func (c *comparison) withoutRivals(events []event.Event) []event.Event {
 
 // projectorGapOf returns the open gap in which the projector may have lost an event, or nil.
 func (c *comparison) projectorGapOf(e event.Event) *gap.Gap {
-	for _, g := range c.options.Record.Gaps {
-		if g.Open() && g.Source == gap.Projector && g.Explains(e.StageTimestamp) {
-			return &g
-		}
+	if g, isInGap := coverage.MayHideEvent(coverage.OnlyOfProjector(c.options.Record.Gaps), e.StageTimestamp); isInGap {
+		return &g
 	}
 	return nil
 }

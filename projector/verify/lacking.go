@@ -39,8 +39,8 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 		e.confirmed = o.proof.holes[last].From
 	}
 	for _, g := range o.Record.Gaps {
-		if g.Open() && !coverage.IsChange(g.Source) { // that excuses its own ledger entry only
-			if e.coverage.Exclude(coverage.OfGap(g)); !g.OfLog() {
+		if g.Open() && !coverage.IsChange(g) { // that excuses its own ledger entry only
+			if e.coverage.Exclude(coverage.OfGap(g)); coverage.IsOnlyOfArchive(g) || coverage.IsHole(g) {
 				e.archiveCoverage.Exclude(coverage.OfGap(g))
 			}
 		}
@@ -99,7 +99,7 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
 		switch {
-		case slices.ContainsFunc(c.options.Record.Gaps, func(g gap.Gap) bool { return g.Source == source && !g.AcceptedAt.IsZero() }):
+		case coverage.IsAccepted(c.options.Record.Gaps, source):
 			c.doubt(ReasonAcceptedGap)
 		case explained:
 			c.doubt(reasons[uncovered.Cause])

@@ -47,7 +47,7 @@ func (r *Report) addProof(p proof) {
 	r.Log.Doubts = slices.DeleteFunc(r.Log.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonPending && p.isLater(d.First) })
 	for _, hole := range p.holes {
 		r.Log.Doubts = append(r.Log.Doubts, archive.Doubt{Reason: archive.ReasonNoProbe, Message: coverage.OfGap(hole).Detail, First: hole.From, Last: hole.Until})
-		if !coverage.IsOngoing(hole) {
+		if coverage.KindOf(hole).CanBeAccepted {
 			r.addLosses([]gap.Gap{hole})
 		}
 	}

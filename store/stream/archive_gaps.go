@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -85,7 +86,7 @@ func (s *Stream) recordRequestedGaps(ctx context.Context, next uint64) (uint64, 
 			return next, err
 		}
 		var g gap.Gap
-		if json.Unmarshal([]byte(batch.Header.Get(gapHeader)), &g) != nil || g.OfLog() {
+		if json.Unmarshal([]byte(batch.Header.Get(gapHeader)), &g) != nil || !coverage.IsOnlyOfArchive(g) {
 			continue
 		}
 		if err := s.recordLoss(ctx, g); err != nil && !errors.Is(err, gap.ErrInvalid) {

@@ -7,13 +7,14 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
-// archiverReads is what each of the archiver's consumers reads that a stream discards, in words for people. The stream of
+// archiverReads are the gap sources of the archiver's consumers whose streams discard messages. The stream of
 // events discards nothing.
 var archiverReads = map[Consumer]string{
-	ArchiverUnanswered: "requests without an answer", ArchiverIntents: "receptions", ArchiverAttempts: "refused attempts",
+	ArchiverUnanswered: coverage.UnansweredSource, ArchiverIntents: coverage.ReceptionsSource, ArchiverAttempts: coverage.AttemptsSource,
 }
 
 // A mark is the position of a stream and of the archiver's consumer at a check.
@@ -48,7 +49,7 @@ func (m *mark) lostSince(before *mark, gone uint64) (lost uint64) {
 // discarded counts and records what a stream has discarded unarchived since the last check, which is nil at first. After
 // an error, the next check finds the loss again.
 func (s *Stream) discarded(ctx context.Context, consumer Consumer, before *mark) (*mark, error) {
-	what, discards := archiverReads[consumer]
+	source, discards := archiverReads[consumer]
 	if !discards {
 		return nil, nil
 	}
@@ -75,7 +76,7 @@ func (s *Stream) discarded(ctx context.Context, consumer Consumer, before *mark)
 	now.consumer, now.passed = info, max(info.Delivered.Stream, gone)
 	if lost := now.lostSince(before, gone); lost > 0 {
 		g := gap.Gap{
-			Source: gap.Archive + what, Reason: "the stream discarded them before they were archived",
+			Source: source, Reason: "the stream discarded them before they were archived",
 			From: before.since.Add(-ingestDelay), FoundAt: time.Now(),
 		}
 		if info.Delivered.Stream <= gone && state.Msgs > 0 && state.FirstTime.After(g.From) {

@@ -62,7 +62,7 @@ func (s *Stream) RecordGap(ctx context.Context, g gap.Gap) error {
 	if err != nil {
 		return fmt.Errorf("record a gap of %s: %w", g.Source, err)
 	}
-	if isIntended := g.Source == coverage.DisabledSource; isNew && !isIntended {
+	if isNew && !coverage.KindOf(g).IsIntended {
 		s.metrics.gapsFound.Inc()
 		bounds := []any{"source", g.Source, "reason", g.Reason, "until", g.End()}
 		if !g.From.IsZero() {

@@ -4,12 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
 // lostConsumerSources are the gap sources of the consumers whose deletion loses events: the events stream drops a message
 // as soon as no consumer is waiting for it. The other streams keep theirs for a recreated consumer.
-var lostConsumerSources = map[Consumer]string{ProjectorEvents: gap.Projector, ArchiverEvents: gap.Archive + "events"}
+var lostConsumerSources = map[Consumer]string{ProjectorEvents: coverage.ProjectorSource, ArchiverEvents: coverage.ArchiverEventsSource}
 
 // ingestDelay is how much older than its arrival in the stream an event is assumed to be at most. It exceeds the time
 // for which kube-apiserver retries a webhook batch.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/mintlog/mintlog/internal/coverage"
 )
 
 // checkInterval is how often streams and consumers are looked after.
@@ -119,12 +121,6 @@ func (s *Stream) measure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	open := 0
-	for _, g := range gaps {
-		if g.Open() && g.OfLog() {
-			open++
-		}
-	}
-	s.metrics.gapsOpen.Set(float64(open))
+	s.metrics.gapsOpen.Set(float64(len(coverage.Assess(gaps, coverage.Probing{}, time.Now()).HidingNames)))
 	return nil
 }

@@ -104,7 +104,7 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 	if err := printable.WriteTable(out, rows); err != nil {
 		return err
 	}
-	advice := remedy(slices.DeleteFunc(slices.Clone(list), coverage.IsHole))
+	advice := remedy(slices.DeleteFunc(slices.Clone(list), func(g gap.Gap) bool { return !coverage.KindOf(g).ClosedBy.OtherPipeline }))
 	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsHole) {
 		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor. If you have saved that audit log, run mintlog replay --log FILE.\n"
 	}

@@ -100,7 +100,7 @@ func (f *acceptFlags) openGaps(c *cobra.Command, mintlog *connect.Installation, 
 	if err != nil {
 		return nil, err
 	}
-	open := slices.DeleteFunc(record.Probing.WithHoles(record.Gaps, time.Now()), func(g gap.Gap) bool { return !g.Open() || coverage.IsOngoing(g) })
+	open := coverage.Assess(record.Gaps, record.Probing, time.Now()).Acceptable()
 	slices.SortStableFunc(open, func(a, b gap.Gap) int { return a.AcceptedAt.Compare(b.AcceptedAt) }) // an ID selects what is not accepted yet
 	if _, unknown := selectGaps(open, ids); len(ids) > 0 && len(unknown) == 0 {
 		return open, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/projector/seals"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/gap"
@@ -79,5 +80,5 @@ func (f *ClusterFlags) ReadGaps(ctx context.Context) ([]gap.Gap, error) {
 	if !record.HasGaps {
 		return nil, fmt.Errorf("the %s ConfigMap has no list of gaps: check that the projector is running", seals.ConfigMapName)
 	}
-	return record.Probing.WithHoles(record.Gaps, time.Now()), nil
+	return coverage.Assess(record.Gaps, record.Probing, time.Now()).Gaps, nil
 }

@@ -44,7 +44,7 @@ func (r *recordedGaps) OpenGaps() []gap.Gap {
 	if r.record == nil {
 		return append(open, coverage.UnknownProbes(r.now()))
 	}
-	open = append(open, r.record.Probing.WithoutEvents(r.record.Gaps, r.now(), true)...)
+	open = append(open, coverage.Assess(r.record.Gaps, r.record.Probing, r.now()).MayHideNames...)
 	for _, identity := range slices.Sorted(maps.Keys(r.lastOpen)) {
 		open = append(open, r.lastOpen[identity].Gap)
 	}
@@ -62,7 +62,7 @@ func (r *recordedGaps) update(record *seals.Record) {
 		}
 	}
 	if r.record != nil { // what was overdue until now
-		for _, g := range r.record.Probing.WithoutEvents(r.record.Gaps, now, false) {
+		for _, g := range coverage.Assess(r.record.Gaps, r.record.Probing, now).HidingNames {
 			open[g.Identity()] = openGap{g, now.Add(record.Probing.Patience(record.Probing.Deadline))}
 		}
 	}

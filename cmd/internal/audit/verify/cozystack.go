@@ -202,10 +202,9 @@ func (c *cozystackCheck) readLog(ctx context.Context, templates []credentialTemp
 		return err
 	}
 	c.coverage, c.watermark, c.changes = covered.Coverage, covered.End, map[[2]string][]*attribution.Change{}
-	for _, g := range o.Record.Gaps {
-		if !g.Open() && len(change.SignedGaps([]gap.Gap{g})) > 0 { // the events that closed it are unsigned
-			c.coverage.Exclude(coverage.OfGap(g))
-		}
+	closed := slices.DeleteFunc(slices.Clone(o.Record.Gaps), gap.Gap.Open)
+	for _, g := range coverage.Unsigned(closed) {
+		c.coverage.Exclude(coverage.OfGap(g))
 	}
 	if covered.Unproven || len(covered.Unprobed) > 0 || len(o.Record.TrustedKeys()) == 0 {
 		c.coverage.Exclude(coverage.Span{Cause: coverage.NotChecked})

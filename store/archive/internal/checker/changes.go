@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/search"
 	"github.com/mintlog/mintlog/store/archive/internal/timing"
@@ -69,7 +70,7 @@ func newChangeChecker(ctx context.Context, a *search.Archive, c *checker) (*chan
 	}
 	cc := &changeChecker{checker: c, comparison: change.NewComparison(a.Cluster())}
 	cc.loadUntil = changeRowLoader(ctx, a, slices.SortedFunc(maps.Keys(rows), time.Time.Compare), cc.comparison)
-	o := attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: change.SignedGaps(c.Gaps), Wanted: cc.comparison.Wants}
+	o := attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: coverage.Unsigned(c.Gaps), Wanted: cc.comparison.Wants}
 	cc.join, cc.flush = change.Query{}.Joiner(o, func(joined *attribution.Change) error {
 		if !cutOff || !format.DependsOnDayBefore(joined, oldest) {
 			cc.comparison.AddChange(joined)

@@ -83,7 +83,7 @@ func (c *checker) areRowsExplained(l *link, missing []format.SealedRow) bool {
 		lost.From, lost.Until, digests = timing.Earliest(lost.From, at), timing.Latest(lost.Until, at), append(digests, r.Digest[:]...)
 	}
 	lost.Source = coverage.RowsSource(l.series, l.number, digests)
-	if slices.ContainsFunc(c.Gaps, func(g gap.Gap) bool { return g.Source == lost.Source && !g.AcceptedAt.IsZero() }) {
+	if coverage.IsAccepted(c.Gaps, lost.Source) {
 		return true
 	}
 	cause, _ := c.gapOf(coverage.Batches{Series: l.series, First: l.number, Last: l.number})

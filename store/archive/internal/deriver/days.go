@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/search"
 	"github.com/mintlog/mintlog/store/archive/internal/timing"
@@ -59,7 +60,7 @@ func (d *deriver) changedDays(ctx context.Context, before time.Time) (changed []
 		date := day.Format(time.DateOnly)
 		_, head := format.HeadOf(heads, date)
 		state := fmt.Sprintln(seals[day], rows[day], head.Digest)
-		for _, g := range attribution.OpenGaps(change.SignedGaps(d.gaps), affected.From, affected.To.Add(attribution.CommitAfter)) {
+		for _, g := range attribution.OpenGaps(coverage.Unsigned(d.gaps), affected.From, affected.To.Add(attribution.CommitAfter)) {
 			state += fmt.Sprintln(g.From.UnixMicro(), g.End().UnixMicro())
 		}
 		fingerprint := format.TextDigest([]byte(state))[:12]

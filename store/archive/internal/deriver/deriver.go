@@ -221,7 +221,7 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	if err != nil {
 		return err
 	}
-	o.Gaps = slices.Concat(change.SignedGaps(d.gaps), removed)
+	o.Gaps = slices.Concat(coverage.Unsigned(d.gaps), removed)
 	comparison := change.NewComparison(d.options.Archive.Cluster())
 	comparison.ShowsAbsence = func(e *event.Event) bool { return probed.ShowsAbsence(e, watermark, d.options.Deadline) }
 	err = d.options.Archive.CompareChanges(querying, chunk.Range, o, comparison, func(seal format.Row) (bool, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/search"
 	"github.com/mintlog/mintlog/store/archive/internal/timing"
@@ -348,7 +349,7 @@ func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 	}
 	if err != nil {
 		log.Error("discarding an unreadable batch", "error", err)
-		if err := a.recordLoss(ctx, gap.Gap{Source: gap.Archive + "batches", Reason: "a batch in the stream is unreadable", Until: b.Stored}); err != nil {
+		if err := a.recordLoss(ctx, gap.Gap{Source: coverage.UnreadableSource, Reason: "a batch in the stream is unreadable", Until: b.Stored}); err != nil {
 			log.Warn("archiving", "error", err)
 			return
 		}

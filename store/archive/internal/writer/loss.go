@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/timing"
 	"github.com/mintlog/mintlog/store/archive/internal/vlogs"
@@ -46,7 +47,7 @@ func (a *Archiver) abandon(ctx context.Context, b *stream.Batch, e format.Envelo
 // recordRejected records one gap for events that VictoriaLogs would not accept. Those older than its retention need none:
 // it has nothing else of their time either, and queries say so.
 func (a *Archiver) recordRejected(ctx context.Context, rejected []*stream.Message, bounds vlogs.Retention) error {
-	lost := gap.Gap{Source: gap.Archive + "rejected events", Reason: "they are too long for VictoriaLogs, or outside the times that it accepts", From: vlogs.LastTime}
+	lost := gap.Gap{Source: coverage.RejectedSource, Reason: "they are too long for VictoriaLogs, or outside the times that it accepts", From: vlogs.LastTime}
 	for _, m := range rejected {
 		at := format.RowTime(&m.Event)
 		if !event.Plausible(at) || at.After(m.Stored) {

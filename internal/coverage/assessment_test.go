@@ -1,4 +1,4 @@
-package seals
+package coverage
 
 import (
 	"testing"
@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/gap"
 )
 
@@ -16,9 +15,9 @@ func TestAlertingGaps(t *testing.T) {
 		{Source: "file:audit.log", From: hour(3), Until: hour(4)},
 		{Source: "archive:probes", From: hour(1), Until: hour(2)},
 		{Source: "archive:probes", From: hour(6), Until: hour(7)},
-		{Source: coverage.DisabledSource, From: hour(3), Until: hour(4)},
+		{Source: DisabledSource, From: hour(3), Until: hour(4)},
 		{Source: "archive:probes", From: hour(3), Until: hour(5)},
 		{Source: "archive:probes", From: hour(8)},
 	}
-	assert.Equal(t, gaps[:3], alerting(gaps))
+	assert.Equal(t, gaps[:3], Assess(gaps, Probing{}, hour(9)).Alerting())
 }
