@@ -11,6 +11,9 @@ import (
 // source covers the time of the other event. who and the archiver both decide by it.
 func (c *Coverage) ShowsAbsence(e *event.Event, watermark time.Time, deadline time.Duration) bool {
 	_, isMissing := c.Explain(counterpartTimes(e))
+	if e.IsWrite() {
+		_, isMissing = c.LossAround(e.RequestReceivedTimestamp)
+	}
 	return !isMissing && !AwaitsWatermark(e, watermark, deadline)
 }
 

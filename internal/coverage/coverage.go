@@ -34,6 +34,8 @@ type Span struct {
 	Until  time.Time `json:"until,omitzero"`
 	Detail string    `json:"detail"`           // what is missing, without a final period; it may hold users' text
 	Remedy string    `json:"remedy,omitempty"` // what to do, as a sentence
+	// IsSelfReported says that only an account Secret suggests the span. Its writer can cause that, so it excuses nothing.
+	IsSelfReported bool `json:"-"`
 }
 
 // String renders the span as one line. Scripts parse it up to the second colon and space. The bounds are rounded
@@ -95,6 +97,16 @@ func (c *Coverage) Complete() bool { return len(c.Missing) == 0 }
 func (c *Coverage) Explain(from, until time.Time) (Span, bool) {
 	for _, span := range c.Missing {
 		if span.overlaps(from, until) {
+			return span, true
+		}
+	}
+	return Span{}, false
+}
+
+// LossAround returns the first independently known span that can hide the request of a password that was stored at a time.
+func (c *Coverage) LossAround(stored time.Time) (Span, bool) {
+	for _, span := range c.Missing {
+		if !span.IsSelfReported && span.MayHideRequest(stored) {
 			return span, true
 		}
 	}

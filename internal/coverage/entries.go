@@ -37,9 +37,10 @@ func (entry *Entry) Span(account string, now time.Time, deadline time.Duration) 
 		Detail: fmt.Sprintf("the history of %s has a %s (revision %d) that the archive lacks", account, strings.ToLower(string(entry.Operation)), entry.Revision),
 		Remedy: "Run mintlog doctor and mintlog verify.",
 	}
-	if now.Sub(entry.At) < cmp.Or(deadline, attribution.DefaultDeadline) {
+	if now.Sub(entry.At) < cmp.Or(deadline, attribution.DefaultDeadline) && !IsPostdated(entry.At, now) {
 		s.Cause, s.Detail, s.Remedy = Behind, s.Detail+" so far", behindRemedy
 	}
+	s.IsSelfReported = s.Cause == MissingChange && entry.By == "" // a name shows that the projector has had the request
 	return s
 }
 

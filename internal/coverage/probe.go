@@ -57,6 +57,14 @@ func (p Probe) Run(received time.Time) Run {
 	return r
 }
 
+// maxClockLead is how far a probe's time can lie beyond its arrival in the stream.
+const maxClockLead = time.Minute
+
+// Arrival is Run for a probe that the stream stored at a time.
+func (p Probe) Arrival(received, stored time.Time) Run {
+	return p.Run(earlier(received, stored.Add(maxClockLead)).UTC().Truncate(time.Microsecond))
+}
+
 // Probing is the state of the sender, as the mintlog-seals ConfigMap stores it.
 type Probing struct {
 	Series   int64         `json:"series"` // when the counter was created, in Unix seconds
@@ -80,6 +88,8 @@ type Probing struct {
 	// before CopiedFrom may be absent. A projector before 0.6.0 sets neither field.
 	Periods    []Run     `json:"periods,omitempty"`
 	CopiedFrom time.Time `json:"copiedFrom,omitzero"`
+	// Streamed are the periods whose probes have reached the stream, but not all the archive. A projector before 0.8.0 removes them.
+	Streamed []Run `json:"streamed,omitempty"`
 
 	// Rosters and Lost, oldest first, say whose log a hole lacks. A projector before 0.7.0 removes them.
 	Rosters []Roster     `json:"rosters,omitempty"`
@@ -127,14 +137,18 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 	if p.hasNoArchive(recorded) { // nothing can be missing from it until it is enabled
 		return selectGaps(recorded, func(g gap.Gap) bool { return !KindOf(g).IsIntended })
 	}
-	marks := NewWatermarks(p.Periods, time.Time{})
-	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
-		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
-	}
-	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
+	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: p.watermarks(p.Periods), Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
 	all := append(holes, recorded...)
 	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
 	return all
+}
+
+func (p Probing) watermarks(periods []Run) Watermarks {
+	marks := NewWatermarks(periods, time.Time{})
+	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
+		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
+	}
+	return marks
 }
 
 // hasNoArchive reports whether no probe has ever been archived, and the newest ones were not meant to be.

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/annotation"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
@@ -140,7 +141,7 @@ func (v viewer) view(secret *corev1.Secret) (*v1alpha1.Credential, ledger.Entry)
 	for _, w := range annotation.ParseWrites(secret.Annotations[annotation.DirectWrites]) {
 		c.Status.DirectWrites = append(c.Status.DirectWrites, v1alpha1.DirectWrite{At: metav1.NewMicroTime(w.At), By: w.By, ImpersonatedBy: w.ImpersonatedBy})
 	}
-	c.Status.Findings = append(c.Status.Findings, v.findings(written, newest, c.Status.History)...)
+	c.Status.Findings = append(c.Status.Findings, v.findings(written, newest, &c.Status)...)
 	setAge(c)
 	return c, newest
 }
@@ -215,6 +216,8 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 	switch {
 	case entry.Operation.ByPlatform():
 		return history.Platform
+	case coverage.IsPostdated(entry.At, v.now()):
+		return history.Unattributed
 	case age < v.pendingFor():
 		return history.Pending
 	case age > v.retention:
@@ -225,10 +228,15 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 }
 
 // findings are the projector's, and those that depend on time or on nothing having come.
-func (v viewer) findings(written history.History, newest ledger.Entry, operations []v1alpha1.Operation) []v1alpha1.Finding {
+func (v viewer) findings(written history.History, newest ledger.Entry, status *v1alpha1.CredentialStatus) []v1alpha1.Finding {
 	var all []v1alpha1.Finding
-	for _, o := range operations {
-		all = append(all, v.unnamedFindings(o, written.Findings)...)
+	isOutOfBand := slices.ContainsFunc(status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) })
+	for _, o := range status.History {
+		var writtenDirectly time.Time
+		if o.Revision == newest.Revision && !isOutOfBand && len(status.DirectWrites) > 0 {
+			writtenDirectly = status.DirectWrites[0].At.Time
+		}
+		all = append(all, v.unnamedFindings(o, written.Findings, writtenDirectly)...)
 	}
 	for _, f := range written.Findings {
 		if writtenByProjector[f.Type] {

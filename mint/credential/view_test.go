@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mintlog/mintlog/internal/match"
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/store/gap"
@@ -167,6 +168,35 @@ func TestAnUnattributedOperationThatLiesInAnOpenGapSaysSo(t *testing.T) {
 	status = f(time.Hour, []string{}, nil, missing)     // and an attributed one stays as it is
 	assert.Equal(t, "jane", status.History[0].By)
 	f(48*time.Hour, []string{}, withoutHistory, missing) // as does one whose evidence has expired
+}
+
+func TestTimeOfAForgedEntry(t *testing.T) {
+	lost := gap.Gap{Source: "file:audit.log", From: minted.Add(-time.Minute), Until: minted.Add(time.Minute)}
+	findings := func(age time.Duration, gaps []gap.Gap, changes ...func(*corev1.Secret)) (types []string) {
+		v := viewer{now: func() time.Time { return minted.Add(age) }, retention: 24 * time.Hour, gaps: openGaps(gaps)}
+		c, _ := v.view(mintedSecret(func(s *corev1.Secret) {
+			for _, change := range append(changes, withoutHistory) {
+				change(s)
+			}
+		}))
+		for _, f := range c.Status.Findings {
+			types = append(types, f.Type)
+		}
+		return types
+	}
+	laterWrite := func(s *corev1.Secret) {
+		s.Annotations[annotation.DirectWrites] = annotation.EncodeWrites([]annotation.Write{{At: minted.Add(30 * time.Minute), By: "ivan"}})
+	}
+	t.Run("in a gap does not excuse the direct write that stored it", func(t *testing.T) {
+		assert.Equal(t, []string{"Unattributed"}, findings(time.Hour, []gap.Gap{lost}, laterWrite))
+	})
+	t.Run("in a gap still excuses an entry whose password was overwritten", func(t *testing.T) {
+		assert.Equal(t, []string{"OutOfBand", "Unattributed", "Gap"}, findings(time.Hour, []gap.Gap{lost}, laterWrite, writtenByHand()))
+	})
+	t.Run("in the future is not pending", func(t *testing.T) {
+		assert.Equal(t, []string{"Unattributed"}, findings(-24*time.Hour, nil))
+		assert.Empty(t, findings(-time.Minute, nil))
+	})
 }
 
 func TestTheViewShowsNoNameThatTheLedgerDidNotCommitTo(t *testing.T) {

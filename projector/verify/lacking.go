@@ -26,6 +26,7 @@ type extent struct {
 
 	coverage        coverage.Coverage
 	archiveCoverage coverage.Coverage // without the gaps in the audit log, which the projector has too
+	hidingNames     []gap.Gap
 }
 
 func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent {
@@ -34,6 +35,8 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 		start:     slices.MaxFunc([]time.Time{start, o.Since}, time.Time.Compare),
 		oldest:    cmp.Or(log.First, o.Since, start),
 		confirmed: cmp.Or(log.Confirmed, log.Last),
+
+		hidingNames: coverage.Assess(o.Record.Gaps, o.Record.Probing, o.Now).HidingNames,
 	}
 	if last := len(o.proof.holes) - 1; last >= 0 && o.proof.holes[last].Until.IsZero() && o.proof.holes[last].From.Before(e.confirmed) {
 		e.confirmed = o.proof.holes[last].From
@@ -97,6 +100,10 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		inLedger, _ := c.entry(entry.Revision)
 		source, span := coverage.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
+		if entry.By == "" && !needed { // a loss in the archive does not explain why the projector has no name
+			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At})
+			explained = explained && isExcused
+		}
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
 		switch {
 		case coverage.IsAccepted(c.options.Record.Gaps, source):

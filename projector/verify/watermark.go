@@ -98,7 +98,7 @@ func (c *comparison) dropLaterEvents() {
 // differsOnlyLater reports whether an account has changed since the end of the check, and the archive confirms what its
 // history says about the time before.
 func (c *comparison) differsOnlyLater() bool {
-	if !c.options.proof.isLater(c.lastChange()) {
+	if !c.options.proof.isLater(c.lastChange()) || coverage.IsPostdated(c.ledger.Newest().At, c.options.Now) {
 		return false
 	}
 	different := c.rebuild(c.events, c.options.oldest)

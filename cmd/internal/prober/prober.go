@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/attribution"
 )
 
 const (
@@ -36,10 +37,15 @@ type Prober struct {
 	Log       *slog.Logger
 	// Addresses are the host:port of each kube-apiserver. If there are none, those of the kubernetes Service are used.
 	Addresses []string
+	// Stream, if set, is searched for the probes that the archiver has not confirmed. Own are the senders whose probes count.
+	Stream Stream
+	Own    attribution.Identities
 
 	last    coverage.Probing          // which the ConfigMap may lack after a failed update
 	clients map[string]rest.Interface // by address; the empty one is Config's
 	lookups map[string]int            // by address, how often its node was looked up
+
+	streamed streamedProbes
 }
 
 func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew bool) error {
@@ -58,6 +64,7 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 		}
 		return nil
 	}
+	p.noteStreamed(ctx, state, now)
 	if state.Sent > 0 && now.Sub(state.SentAt).Abs() < state.Interval-early {
 		return nil
 	}

@@ -78,7 +78,10 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
 	probeConfig := rest.CopyConfig(c.Config)
 	probeConfig.Dial = nil // with a custom dialer, the clients that each round creates would not share a connection
-	probes := &prober.Prober{Config: probeConfig, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed}
+	probes := &prober.Prober{
+		Config: probeConfig, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed,
+		Stream: s, Own: attribution.Components(f.own),
+	}
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
 		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes),

@@ -39,7 +39,7 @@ func (s *Search) requireDirectWrite(ctx context.Context, a *audit.Account) error
 	}
 	newest := a.Entries[0]
 	span := coverage.Span{
-		Cause: coverage.MissingChange, From: newest.At, Remedy: "Run mintlog doctor, and mint a new password.",
+		Cause: coverage.MissingChange, From: newest.At, IsSelfReported: true, Remedy: "Run mintlog doctor, and mint a new password.",
 		Detail: fmt.Sprintf("the password of %s/%s was not set by mintlog, and the archive lacks that write", a.Namespace, a.Name),
 	}
 	if _, hasOtherCause := s.coverage.Explain(newest.At, s.Now); hasOtherCause {

@@ -252,7 +252,8 @@ func (c *Checker) addIfMissing(a *account, entry *audit.Entry) {
 	c.insert(c.rowOf(a.Account, entry))
 	hasRequest := a.hasRequest[entry.ID] || c.hasConfirmedRequest(entry)
 	mayBeArchived := hasRequest && !explained
-	if mayBeArchived || coverage.InTransit(entry.At, c.Watermark) {
+	isInTransit := coverage.InTransit(entry.At, c.Watermark) && !coverage.IsPostdated(entry.At, c.Now)
+	if mayBeArchived || isInTransit {
 		return
 	}
 	span := entry.Span(a.Namespace+"/"+a.Name, c.Now, c.Deadline)

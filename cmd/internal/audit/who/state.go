@@ -10,7 +10,6 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/audit"
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/cmd/printable"
-	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/store/attribution"
 )
@@ -74,13 +73,12 @@ func stateOf(a *audit.Account, request *Row, covered audit.Coverage, now time.Ti
 	newest := a.Entries[0]
 	unnamed := newest.Unattributed || newest.Pending
 	logged := request != nil && request.Entry != nil && request.Entry.ID == newest.ID && request.Effect == attribution.EffectDone
-	whyUnknown := whyNotCovered(newest, covered)
 	switch {
 	case newest.Skewed:
 		return "the audit log has the request for the current password, but at another time than the ledger. " +
 			"Compare the clocks of the kube-apiservers and the mint servers; if they agree, mint a new password.", true
-	case newest.Unattributed && !logged && whyUnknown != "":
-		return "the user who made the last change is not known yet, because " + whyUnknown + ". Run mintlog gaps.", true
+	case newest.Unattributed && !logged && newest.InGap:
+		return "the user who made the last change is not known yet, because " + whyNotKnown(newest, covered) + ". Run mintlog gaps.", true
 	case unnamed && newest.Disputed:
 		return "the audit log and the ledger disagree on who requested the current password.", false
 	case unnamed && logged:
@@ -105,15 +103,10 @@ func stateOf(a *audit.Account, request *Row, covered audit.Coverage, now time.Ti
 	return state + " is current.", true
 }
 
-// whyNotCovered says why the request of an entry may be missing from the answer, or returns "" if it cannot be.
-func whyNotCovered(entry audit.Entry, covered audit.Coverage) string {
-	for _, span := range covered.Missing {
-		if span.MayHideRequest(entry.At) {
-			return "that time is not covered: " + printable.Escape(span.Detail)
-		}
+// whyNotKnown describes the loss for which the mint server has excused an entry.
+func whyNotKnown(entry audit.Entry, covered audit.Coverage) string {
+	if span, isMissing := covered.LossAround(entry.At); isMissing {
+		return "that time is not covered: " + printable.Escape(span.Detail)
 	}
-	if entry.InGap || coverage.InTransit(entry.At, covered.End) {
-		return "the audit log of that time has not arrived in full"
-	}
-	return ""
+	return "the audit log of that time has not arrived in full"
 }

@@ -24,8 +24,6 @@ const (
 	watermarkPoll = 250 * time.Millisecond
 	// reviewInterval is how often all periods are compared with VictoriaLogs, which a restore may have set back.
 	reviewInterval = 10 * time.Minute
-	// maxClockLead is how far a probe's time can lie beyond its arrival in the stream.
-	maxClockLead = time.Minute
 )
 
 // defaultProber is whose probes count without ArchiverOptions.Own. It is the projector's default too.
@@ -112,7 +110,7 @@ func (w *watermarker) advance(ctx context.Context) error {
 	for _, m := range w.held {
 		_ = m.InProgress() // without it the probe comes twice
 		probe, _ := coverage.ProbeOf(&m.Event)
-		run := probe.Run(timing.Earliest(format.RowTime(&m.Event), m.Stored.Add(maxClockLead).UTC().Truncate(time.Microsecond)))
+		run := probe.Arrival(format.RowTime(&m.Event), m.Stored)
 		arrivals, from = append(arrivals, run), timing.Earliest(from, format.RowTime(&m.Event).Add(-format.WatermarkLead))
 	}
 	if _, err := w.awaitEarlierEvents(ctx); err != nil {
