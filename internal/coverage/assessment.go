@@ -70,7 +70,7 @@ func IsAccepted(gaps []gap.Gap, source string) bool {
 
 // wasDisabled reports whether mintlog ran without VictoriaLogs at some time between from and until.
 func wasDisabled(gaps []gap.Gap, from, until time.Time) bool {
-	return slices.ContainsFunc(gaps, func(g gap.Gap) bool { return KindOf(g).IsIntended && g.From.Before(until) && g.End().After(from) })
+	return slices.ContainsFunc(gaps, func(g gap.Gap) bool { return g.Source == DisabledSource && g.From.Before(until) && g.End().After(from) })
 }
 
 func selectGaps(gaps []gap.Gap, keep func(gap.Gap) bool) []gap.Gap {

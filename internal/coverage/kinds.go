@@ -183,6 +183,9 @@ func IsOngoing(g gap.Gap) bool { return KindOf(g).IsOngoing }
 // IsOnlyOfArchive reports whether a gap is a loss between the stream and VictoriaLogs, which the archiver may record.
 func IsOnlyOfArchive(g gap.Gap) bool { return !KindOf(g).HidesName }
 
+// IsOfArchive reports whether the archive lacks the events of a gap, and the projector can have them. A hole can be either.
+func IsOfArchive(g gap.Gap) bool { return IsOnlyOfArchive(g) || IsHole(g) }
+
 // isOfLog reports whether a gap is a recorded loss before the stream, so that the projector and the archive both lack its events.
 func isOfLog(g gap.Gap) bool {
 	kind := KindOf(g)

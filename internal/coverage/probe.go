@@ -135,7 +135,7 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 		return recorded
 	}
 	if p.hasNoArchive(recorded) { // nothing can be missing from it until it is enabled
-		return selectGaps(recorded, func(g gap.Gap) bool { return !KindOf(g).IsIntended })
+		return selectGaps(recorded, func(g gap.Gap) bool { return g.Source != DisabledSource })
 	}
 	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: p.watermarks(p.Periods), Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
 	all := append(holes, recorded...)

@@ -28,6 +28,25 @@ func (p Probing) IsOfAnotherInstallation(log SavedLog) bool {
 	return p.Series != 0 && slices.ContainsFunc(log.Probes, func(s SavedProbe) bool { return s.Series != p.Series && s.At.After(inUse) })
 }
 
+// WhyNotOurs says why a log may be of another installation, or returns "" if all its probes are from this one's counters.
+func WhyNotOurs(log SavedLog, p Probing) string {
+	if len(log.Probes) == 0 {
+		return "the files have none of mintlog's probes"
+	}
+	for _, s := range log.Probes {
+		if p.Series != 0 && !p.hasUsed(s.Series) {
+			return "the files have probes that this installation is not known to have sent"
+		}
+	}
+	return ""
+}
+
+func (p Probing) hasUsed(series int64) bool {
+	return series == p.Series ||
+		slices.ContainsFunc(p.Periods, func(r Run) bool { return r.Series == series }) ||
+		slices.ContainsFunc(p.Rosters, func(r Roster) bool { return r.Series == series })
+}
+
 // WhyNotFilled says why a saved log may lack events of a gap, or returns "" if it has them all.
 func (p Probing) WhyNotFilled(g gap.Gap, log SavedLog) string {
 	switch {
@@ -53,18 +72,34 @@ func (p Probing) whyHoleIsNotFilled(hole gap.Gap, log SavedLog) string {
 		return "nothing shows which probes are missing from it"
 	}
 	missing := Run{Series: p.Periods[i].Series, First: p.Periods[i].Last + 1, Last: p.Periods[i+1].First - 1}
-	needed := missing.Last - missing.First + 1
-	if lost, known := lostProbesFrom(p.Lost, hole.From); known && lost.Last == missing.Last {
-		needed = lost.Count // the other servers' probes in between have arrived
-	}
 	numbers, last := log.probesIn(missing)
-	if !numbers[missing.First] || !numbers[missing.Last] || int64(len(numbers)) < needed {
+	if !p.hasLostProbes(hole, missing, numbers) {
 		return "the files lack some of its probes"
 	}
 	if reason := log.whyLacks(hole.From, last); reason != "" || hole.Node == "" {
 		return reason
 	}
 	return p.whyOfOtherServers(hole, log)
+}
+
+// hasLostProbes reports whether the numbers include each probe of a hole that has not arrived. The other servers' probes in
+// between have arrived, so they make up for none.
+func (p Probing) hasLostProbes(hole gap.Gap, missing Run, numbers map[int64]bool) bool {
+	lost, isKnown := lostProbesFrom(p.Lost, hole.From)
+	if !isKnown || lost.Last != missing.Last {
+		return int64(len(numbers)) == missing.Last-missing.First+1
+	}
+	for number := missing.First; number <= missing.Last; number++ {
+		isLost := lost.isMissing(number - missing.First)
+		if len(lost.Missing) == 0 {
+			server, _ := p.addressee(missing.Series, number)
+			isLost = slices.Contains(lost.Nodes, server.Name())
+		}
+		if isLost && !numbers[number] {
+			return false
+		}
+	}
+	return numbers[missing.First] && numbers[missing.Last] && int64(len(numbers)) >= lost.Count
 }
 
 // probesIn returns the numbers in a run that the log accounts for, and the time of its last probe among them.
@@ -96,16 +131,15 @@ func (log SavedLog) whyLacks(from, until time.Time) string {
 
 // whyOfOtherServers checks by its probes that the log is that of the gap's nodes.
 func (p Probing) whyOfOtherServers(g gap.Gap, log SavedLog) string {
+	var around []SavedProbe
 	var nodes []string
-	var isOfTheOnlyServer bool
 	for _, s := range log.Probes {
-		roster, known := p.rosterOf(s.Series, s.Number)
+		_, known := p.rosterOf(s.Series, s.Number)
 		if known && (Span{From: g.From, Until: g.End()}).overlaps(s.At.Add(-time.Minute), s.At.Add(time.Minute)) {
-			nodes = append(nodes, p.serverNames(s.Series, []int64{s.Number})...)
-			isOfTheOnlyServer = isOfTheOnlyServer || len(roster.Servers) < 2
+			around, nodes = append(around, s), append(nodes, p.serverNames(s.Series, []int64{s.Number})...)
 		}
 	}
-	if isOfTheOnlyServer && !IsHole(g) {
+	if len(around) > 0 && !IsHole(g) && p.hasOnlyServer(g.Node) {
 		return ""
 	}
 	if g.Node == "" {
@@ -115,6 +149,42 @@ func (p Probing) whyOfOtherServers(g gap.Gap, log SavedLog) string {
 		if !slices.Contains(nodes, node) {
 			return fmt.Sprintf("the files have no probe that was sent to %s at that time", node)
 		}
+		if !IsHole(g) && p.skipsRound(g, node, around) {
+			return fmt.Sprintf("for a part of it the files have only other nodes' probes: pass all files of %s, and no others", node)
+		}
 	}
 	return ""
+}
+
+// hasOnlyServer reports whether the cluster is known to have had only one kube-apiserver at a time, which can be on a node. One
+// roster does not show that, because it leaves out a server that is down.
+func (p Probing) hasOnlyServer(node string) bool {
+	return !slices.ContainsFunc(p.Rosters, func(r Roster) bool {
+		isElsewhere := node != "" && r.Sole.Node != "" && r.Sole.Node != node
+		return len(r.Servers) > 1 || isElsewhere
+	})
+}
+
+// skipsRound reports whether a round within a gap appears only in the logs of other servers than a node's. Their events would
+// hide that a file of that node is missing.
+func (p Probing) skipsRound(g gap.Gap, node string, probes []SavedProbe) bool {
+	isLogged := map[[2]int64]bool{}
+	for _, s := range probes {
+		for number := s.Number - min(s.Unanswered, maxMissingBits); number <= s.Number; number++ {
+			isLogged[[2]int64{s.Series, number}] = true
+		}
+	}
+	for _, s := range probes {
+		roster, _ := p.rosterOf(s.Series, s.Number)
+		position := slices.IndexFunc(roster.Servers, func(server Server) bool { return server.Name() == node })
+		_, isAddressed := p.addressee(s.Series, s.Number)
+		if position < 0 || !isAddressed || s.At.Before(g.From) || s.At.After(g.End()) {
+			continue
+		}
+		opening := s.Number - (s.Number-roster.First)%roster.roundLength()
+		if !isLogged[[2]int64{s.Series, opening + int64(position)}] {
+			return true
+		}
+	}
+	return false
 }

@@ -46,6 +46,8 @@ func TestSavedLogOfAHole(t *testing.T) {
 		for name, partial := range map[string]SavedLog{"lacks a probe": cut, "starts late": late, "lacks a file": interrupted, "is of another series": foreign} {
 			require.NotEmpty(t, c.WhyNotFilled(hole, partial), "seed %d, a log that %s", seed, name)
 		}
+		cut.Probes, cut.Last = append(cut.Probes, c.saved(survivors...).Probes...), c.now
+		require.NotEmpty(t, c.WhyNotFilled(hole, cut), "seed %d, a log that lacks a probe, with the other nodes' logs", seed)
 
 		closed := hole
 		closed.ClosedAt = c.now
@@ -97,6 +99,56 @@ func TestSavedLog(t *testing.T) {
 		hole := c.WithHoles(nil, c.now.Add(90*time.Second))[0]
 		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved("cp-0")))
 		assert.Empty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
+	})
+
+	t.Run("of the other node does not fill the gap of a node that rebooted", func(t *testing.T) {
+		c := newControlPlane()
+		for _, listed := range [][]string{nodes, nodes, nil, nil, nodes, nodes} {
+			c.round(listed, "cp-0")
+		}
+		damaged := gap.Gap{Source: "file:audit.log", Node: "cp-1", From: began.Add(70 * time.Second), Until: began.Add(130 * time.Second)}
+		assert.NotEmpty(t, c.WhyNotFilled(damaged, c.saved("cp-0")))
+		assert.Empty(t, c.WhyNotFilled(damaged, c.saved("cp-1")))
+	})
+
+	t.Run("of the only node fills no gap of another", func(t *testing.T) {
+		for node, fills := range map[string]bool{"cp-1": true, "": true, "cp-0": false} {
+			named := single.Probing
+			named.Rosters = []Roster{{Series: named.Series, First: 1, Sole: Server{Address: "10.0.0.1:6443", Node: node}}}
+			assert.Equal(t, fills, named.WhyNotFilled(rotatedAway, single.saved("cp-0")) == "", "on node %q", node)
+		}
+	})
+
+	t.Run("of another node does not stand in for a missing file", func(t *testing.T) {
+		for round, fills := range map[int]bool{0: true, 3: false, 7: true} {
+			log := several.saved(nodes...)
+			assert.Empty(t, several.WhyNotFilled(rotatedAway, log))
+			log.Probes = slices.DeleteFunc(log.Probes, func(s SavedProbe) bool { return s == several.logs["cp-1"][round] })
+			assert.Equal(t, fills, several.WhyNotFilled(rotatedAway, log) == "", "without round %d", round)
+		}
+	})
+
+	t.Run("must have the lost node's probes for a hole that 0.7.0 described", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		for range 10 {
+			c.round(nodes, "cp-0", "cp-1")
+		}
+		c.round(nodes, "cp-0")
+		c.Lost[0].Missing = nil
+		hole := c.WithHoles(nil, c.now)[0]
+		assert.Empty(t, c.WhyNotFilled(hole, c.saved("cp-1")))
+		c.logs["cp-1"] = slices.Delete(c.logs["cp-1"], 4, 5)
+		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
+	})
+
+	t.Run("is ours only by its probes", func(t *testing.T) {
+		log, later := several.saved("cp-1"), several.now.Unix()
+		assert.Empty(t, WhyNotOurs(log, several.Probing))
+		assert.Empty(t, WhyNotOurs(log, Probing{Series: later, Periods: several.Periods}), "the counter was replaced")
+		assert.Empty(t, WhyNotOurs(log, Probing{Series: later, Rosters: several.Rosters}), "before a probe had arrived")
+		assert.NotEmpty(t, WhyNotOurs(log, Probing{Series: later}), "it is older than this installation")
+		assert.NotEmpty(t, WhyNotOurs(SavedLog{}, several.Probing))
 	})
 
 	t.Run("of one node settles no hole of another", func(t *testing.T) {

@@ -43,7 +43,7 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 	}
 	for _, g := range o.Record.Gaps {
 		if g.Open() && !coverage.IsChange(g) { // that excuses its own ledger entry only
-			if e.coverage.Exclude(coverage.OfGap(g)); coverage.IsOnlyOfArchive(g) || coverage.IsHole(g) {
+			if e.coverage.Exclude(coverage.OfGap(g)); coverage.IsOfArchive(g) {
 				e.archiveCoverage.Exclude(coverage.OfGap(g))
 			}
 		}

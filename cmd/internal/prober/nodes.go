@@ -22,12 +22,13 @@ const (
 // withNodes adds the names of their nodes to the addresses, as far as they can be found.
 func (p *Prober) withNodes(ctx context.Context, state *coverage.Probing, addresses []string) (servers []coverage.Server) {
 	previous, _ := state.RosterOf(state.NextNumber())
+	known := append(slices.Clone(previous.Servers), previous.Sole)
 	lookups := map[string]int{}
 	var nodes []corev1.Node
 	for _, address := range addresses {
 		server := coverage.Server{Address: address}
-		if i := slices.IndexFunc(previous.Servers, func(s coverage.Server) bool { return s.Address == address }); i >= 0 {
-			server = previous.Servers[i]
+		if i := slices.IndexFunc(known, func(s coverage.Server) bool { return s.Address == address }); i >= 0 {
+			server = known[i]
 		}
 		if lookups[address] = p.lookups[address]; server.Node == "" && lookups[address] < maxLookups {
 			if nodes == nil {

@@ -21,7 +21,7 @@ const (
 )
 
 // reserveAfterPause reserves a probe for each server that answered the last round, if that was long ago.
-func reserveAfterPause(state *coverage.Probing, now time.Time) {
+func reserveAfterPause(state *coverage.Probing, listed []string, now time.Time) {
 	isPause := now.Sub(state.SentAt) > pauseRounds*max(state.Interval, shortestInterval)
 	mayList := state.Addresses > 0
 	if !isPause || !mayList {
@@ -32,6 +32,9 @@ func reserveAfterPause(state *coverage.Probing, now time.Time) {
 		_, wasSilent := state.UnansweredSince[s.Address]
 		return wasSilent
 	})
+	if last.Sole.Address != "" && !slices.Contains(listed, last.Sole.Address) { // otherwise the next round speaks for it
+		servers = append(servers, last.Sole)
+	}
 	if len(servers) == 0 {
 		return
 	}

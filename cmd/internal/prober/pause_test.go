@@ -115,6 +115,14 @@ func TestServerThatDisappears(t *testing.T) {
 		})
 	}
 
+	t.Run("was the only one", func(t *testing.T) {
+		cluster := newCluster(t)
+		cluster.round(0, secondHost)
+		assert.Empty(t, cluster.round(pause, secondHost), "while it stays")
+		assert.Equal(t, [][]string{{"cp-2"}}, cluster.round(pause, firstHost))
+		assert.Empty(t, cluster.round(0, secondHost), "once it is back")
+	})
+
 	t.Run("is named by its address if it has no node", func(t *testing.T) {
 		cluster := newCluster(t)
 		cluster.round(0, firstHost, thirdHost)

@@ -73,7 +73,13 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 
 // sendRound probes each address that responds. The round ends with Config's server, which is the likeliest to.
 func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
-	state.BeginRound(p.withNodes(ctx, state, addresses))
+	servers := p.withNodes(ctx, state, addresses)
+	if len(p.Addresses) == 0 && len(addresses) == 1 { // it is the one behind the Service
+		state.BeginRoundOfOne(servers[0])
+		addresses = nil
+	} else {
+		state.BeginRound(servers)
+	}
 	before, failing := state.Sent, state.UnansweredSince
 	state.UnansweredSince = map[string]time.Time{}
 	for _, address := range append(slices.Clone(addresses), "") {
@@ -170,11 +176,8 @@ func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	if err != nil {
 		return err
 	}
-	reserveAfterPause(state, now)
+	reserveAfterPause(state, addresses, now)
 	p.sendOwed(ctx, state, addresses)
-	if len(p.Addresses) == 0 && len(addresses) == 1 { // it is the one behind the Service
-		addresses = nil
-	}
 	return p.sendRound(ctx, state, addresses, now)
 }
 
