@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/internal/cozystack"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/ledger"
@@ -43,6 +44,7 @@ const (
 	WithoutPair  Outcome = "WithoutPair" // Cozystack's API wrote the Secret, and no request is known to have caused that
 	Unclear      Outcome = "Unclear"     // the log has changes at about that time, which neither confirm nor exclude it
 	Restored     Outcome = "Restored"    // it is older than its template
+	Postdated    Outcome = "Postdated"   // it lies far in the future
 )
 
 // A Finding is the outcome for one entry.
@@ -63,6 +65,8 @@ type Log struct {
 	Watermark time.Time
 	// APIUser is the username of Cozystack's API. Rows from before 0.7.0 do not say that it is.
 	APIUser string
+	// Now is the time of the check, or zero.
+	Now time.Time
 }
 
 // Compare returns a finding for each mint and revoke in the history of a template that was created at the given time.
@@ -104,6 +108,10 @@ func (l Log) judge(entry Entry, spare []*attribution.Change, created time.Time) 
 	switch {
 	case len(f.Instead) == 0 && hasNear(l.Changes, lostItsResponse):
 		f.Outcome = Confirmed
+	case slices.ContainsFunc(l.Changes, entry.isRevokeByController):
+		f.Outcome = Confirmed
+	case !l.Now.IsZero() && coverage.IsPostdated(entry.At, l.Now):
+		f.Outcome = Postdated
 	case coverage.InTransit(entry.At.Add(time.Second), l.Watermark), hasNear(l.Changes, isAwaitingRequest):
 		f.Outcome = InTransit
 	case isUncovered:
@@ -122,6 +130,15 @@ func (l Log) judge(entry Entry, spare []*attribution.Change, created time.Time) 
 
 func isSignedRequest(c *attribution.Change) bool {
 	return c.Signature == attribution.Signed && c.Class.IsRequest() && c.Event.ObjectRef.APIGroup == attribution.CozystackGroup
+}
+
+// isRevokeByController reports whether the entry is a revoke that Cozystack's controller has recorded with a write of its own.
+// It revokes a bucket's keys without a request if their permissions change.
+func (e Entry) isRevokeByController(write *attribution.Change) bool {
+	from, until := e.Window()
+	at := write.Event.RequestReceivedTimestamp
+	isSignedWrite := write.Signature == attribution.Signed && write.Class.Origin == cozystack.OriginController && write.Event.Eligible()
+	return e.Operation == ledger.Revoke && isSignedWrite && e.By == write.Event.User.Username && !at.Before(from) && !at.After(until)
 }
 
 func isAwaitingRequest(c *attribution.Change) bool {

@@ -158,3 +158,38 @@ func TestOnlyFalseEntriesAreContradicted(t *testing.T) {
 		require.Equal(t, 1, count(events, Contradicted), "seed %d: one false name", seed)
 	}
 }
+
+func TestRevokeByTheController(t *testing.T) {
+	controller := cozystack.DefaultUsers.Controller
+	write := func(user string, offset time.Duration) event.Event {
+		return auditlog.Write(minted("", offset)[0], 0, user, "update")
+	}
+	revoke := Entry{Operation: ledger.Revoke, At: noon, By: controller}
+	for name, c := range map[string]struct {
+		entry       Entry
+		events      []event.Event
+		isConfirmed bool
+	}{
+		"with its write":         {revoke, []event.Event{write(controller, 0)}, true},
+		"without a write":        {revoke, nil, false},
+		"with an earlier write":  {revoke, []event.Event{write(controller, -30*second)}, false},
+		"with a later write":     {revoke, []event.Event{write(controller, 30*second)}, false},
+		"with an unsigned write": {revoke, from(unsigned, write(controller, 0)), false},
+		"in a user's name":       {Entry{Operation: ledger.Revoke, At: noon, By: "jane"}, []event.Event{write(controller, 0)}, false},
+		"with that user's write": {Entry{Operation: ledger.Revoke, At: noon, By: "jane"}, []event.Event{write("jane", 0)}, false},
+		"that is a mint":         {entry(controller, 0), []event.Event{write(controller, 0)}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			found := logOf(t, noon.Add(time.Hour), c.events).Compare([]Entry{c.entry}, noon.Add(-time.Hour))
+			assert.Equal(t, c.isConfirmed, found[0].Outcome == Confirmed, found[0].Outcome)
+		})
+	}
+}
+
+func TestEntryAfterTheWatermark(t *testing.T) {
+	log := logOf(t, noon, nil)
+	log.Watermark, log.Now = noon, noon
+	for offset, want := range map[time.Duration]Outcome{time.Minute: InTransit, 24 * time.Hour: Postdated} {
+		assert.Equal(t, want, log.Compare([]Entry{entry("ivan", offset)}, noon.Add(-time.Hour))[0].Outcome)
+	}
+}

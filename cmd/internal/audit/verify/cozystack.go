@@ -28,6 +28,7 @@ import (
 	historyverify "github.com/mintlog/mintlog/projector/verify"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
+	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/ledger"
 )
@@ -40,6 +41,7 @@ var cozystackDoubts = map[asserted.Outcome]string{
 	asserted.WithoutPair: "the archive has a write by Cozystack's API but no successful request for it; releases before 0.7.0 did not keep those requests",
 	asserted.Unclear:     "the archive has other changes at about that time, but not this request; run mintlog who, and compare the clocks",
 	asserted.Restored:    "that is before the CredentialTemplate was created, and the archive has no such request",
+	asserted.Postdated:   "that time is in the future; compare the clocks, and find out who wrote the CredentialTemplate",
 }
 
 // A cozystackReport is the outcome for the histories in CredentialTemplates. Its doubts are among the report's Unverified.
@@ -69,8 +71,8 @@ type credentialTemplate struct {
 	Status struct{ History []asserted.Entry }
 }
 
-// isCozystackSecret reports whether Cozystack wrote an account Secret. Its migration leaves the owner to its controller.
-func isCozystackSecret(secret *corev1.Secret) bool {
+// claimsCozystack reports whether an account Secret looks as if Cozystack wrote it. Its migration leaves the owner to its controller.
+func claimsCozystack(secret *corev1.Secret) bool {
 	_, hasLedger := secret.Annotations[ledger.Annotation]
 	_, hasRecord := secret.Annotations[cozystack.ByAnnotation]
 	hasTemplate := slices.ContainsFunc(secret.OwnerReferences, func(owner metav1.OwnerReference) bool { return owner.Kind == "CredentialTemplate" })
@@ -84,11 +86,17 @@ func isCozystackSecret(secret *corev1.Secret) bool {
 // need no permission on Secrets.
 func ownSecrets(mintlog *connect.Installation) func(context.Context, func(*corev1.Secret)) error {
 	return func(ctx context.Context, handle func(*corev1.Secret)) error {
+		claimed := map[[2]string]bool{}
 		err := mintlog.AccountSecrets(ctx, func(secret *corev1.Secret) {
-			if !isCozystackSecret(secret) {
+			if claimsCozystack(secret) {
+				claimed[[2]string{secret.Namespace, secret.Name}] = true
+			} else {
 				handle(secret)
 			}
 		})
+		if err == nil && len(claimed) > 0 {
+			return handleWithoutTemplate(ctx, mintlog, claimed, handle)
+		}
 		if !apierrors.IsForbidden(err) || !auditsCozystack(mintlog) {
 			return err
 		}
@@ -101,6 +109,25 @@ func ownSecrets(mintlog *connect.Installation) func(context.Context, func(*corev
 		}
 		return nil
 	}
+}
+
+// handleWithoutTemplate passes on the Secrets, given by namespace and name, whose claim no CredentialTemplate supports. Any
+// writer of a Secret can make that claim. They have no ledger, so their names are all that the check needs.
+func handleWithoutTemplate(ctx context.Context, mintlog *connect.Installation, claimed map[[2]string]bool, handle func(*corev1.Secret)) error {
+	templates, err := listTemplates(ctx, mintlog)
+	if apierrors.IsForbidden(err) {
+		return nil // compareCozystack reports that as a doubt
+	}
+	if err != nil {
+		return fmt.Errorf("read the CredentialTemplates: %w", err)
+	}
+	for _, t := range templates {
+		delete(claimed, [2]string{t.Metadata.Namespace, t.Metadata.Name + event.AccountSecretSuffix})
+	}
+	for name := range claimed {
+		handle(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: name[0], Name: name[1]}})
+	}
+	return nil
 }
 
 func auditsCozystack(mintlog *connect.Installation) bool {
@@ -224,7 +251,7 @@ func (c *cozystackCheck) compare(t *credentialTemplate) {
 	namespace, credential := t.Metadata.Namespace, t.Metadata.Name
 	log := asserted.Log{
 		Changes: c.changes[[2]string{namespace, credential}], Watermark: c.watermark, APIUser: cmp.Or(c.users.API, cozystack.DefaultUsers.API),
-		Coverage: &c.coverage,
+		Coverage: &c.coverage, Now: c.options.Now,
 	}
 	for _, f := range log.Compare(t.Status.History, t.Metadata.CreationTimestamp) {
 		switch f.Outcome {
