@@ -62,6 +62,20 @@ func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
 	assert.ErrorContains(t, err, "incomplete")
 	assert.Contains(t, out, "none of the keys signed anything")
 
+	_, err = check(strings.Replace(rows, `"user_username":`, `"user_username":"ivan","user_username":`, 1))
+	assert.ErrorContains(t, err, "must not repeat a key")
+	event := victorialogs.Ask(t, url, "log_source:=audit_log | limit 1")
+	for source, isListed := range map[string]bool{"other": true, "mintlog_change": false} {
+		invented := rows + strings.NewReplacer("jane", "ivan", `"log_source":"audit_log"`, `"log_source":"`+source+`"`).Replace(event)
+		out, err = check(invented, "--strict")
+		assert.Contains(t, out, "1 row is of another cluster or log source")
+		assert.Equal(t, isListed, err != nil, "verify --strict fails for a row that who lists")
+		out, err = output(t, "who", "--log="+fileWith(t, invented), "--since=1d")
+		assert.NoError(t, err, "who reads an unedited export")
+		assert.Contains(t, out, "jane")
+		assert.Equal(t, isListed, strings.Contains(out, "ivan"), out)
+	}
+
 	extended := victorialogs.Ask(t, url, `* | format "prod" as env`)
 	out, err = check(extended)
 	assert.NoError(t, err)

@@ -73,6 +73,19 @@ func (c *Comparison) AddStored(r Row) {
 	})
 }
 
+// MostCopies returns how often the most frequent of some rows occurs.
+func MostCopies(rows []*Stored) (most int) {
+	if len(rows) < 2 {
+		return len(rows)
+	}
+	copies := map[string]int{}
+	for _, r := range rows {
+		copies[r.signature]++
+		most = max(most, copies[r.signature])
+	}
+	return most
+}
+
 // Wants reports whether the change of an event can have a row. A refusal or dry run only corrects an earlier row.
 func (c *Comparison) Wants(e *event.Event) bool {
 	return e.Eligible() || len(c.Stored[changeID(c.cluster, e)]) > 0

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -55,7 +56,7 @@ type search struct {
 	lists          []recordList
 	agentPlaces    []string
 	hasAuditFields bool
-	isOtherService bool // of Cloud Logging
+	isOtherService bool // of Cloud Logging, or mintlog itself
 	err            error
 }
 
@@ -97,6 +98,11 @@ func (s *search) object(object []byte, at origin) {
 		s.readings = append(s.readings, reading{origin: at, text: object})
 		return
 	}
+	if slices.ContainsFunc(members, isOwnLogSource) {
+		s.isOtherService = true
+		return
+	}
+	members = slices.DeleteFunc(members, isStreamSelector)
 	for _, m := range slices.Backward(members) { // the first that names a cluster wins
 		at.cluster = cmp.Or(clusterIn(object, m.name.raw, m.value, 0), at.cluster)
 	}
@@ -129,6 +135,17 @@ func (s *search) object(object []byte, at origin) {
 		}
 	}
 }
+
+// isOwnLogSource recognizes the seals, watermarks, change rows and gap rows in an export of the archive. None is an event, so
+// verify --export does not check what fields of one they have.
+func isOwnLogSource(m member) bool {
+	return m.name.raw == "log_source" && isString(m.value) && strings.HasPrefix(unquote(m.value), "mintlog_")
+}
+
+// streamSelector matches the start of the value of VictoriaLogs' _stream field, which has braces but is not JSON.
+var streamSelector = regexp.MustCompile(`^"\{[\w./-]+=`)
+
+func isStreamSelector(m member) bool { return m.name.raw == "_stream" && streamSelector.Match(m.value) }
 
 func hasValue(value []byte) bool { return string(value) != "null" && string(value) != `""` }
 

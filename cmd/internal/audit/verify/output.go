@@ -40,6 +40,9 @@ func printWithCozystack(out io.Writer, r *historyverify.Report, theirs *cozystac
 	if r.Log.Unsigned > 0 {
 		fmt.Fprintf(out, "%s no trusted signature.\n", counted(r.Log.Unsigned, "row has", "rows have"))
 	}
+	if r.Log.Skipped > 0 {
+		fmt.Fprintf(out, "%s of another cluster or log source, and not checked.\n", counted(r.Log.Skipped, "row is", "rows are"))
+	}
 	if r.Log.ChangeRows > 0 {
 		fmt.Fprintf(out, "%s.\n", counted(r.Log.ChangeRows, "change row matches its signature", "change rows match their signatures"))
 	}

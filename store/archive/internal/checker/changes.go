@@ -136,6 +136,11 @@ func (c *changeChecker) endWindow() error {
 	return nil
 }
 
+// mostCopies is how often the archiver may have stored one change row, by repeating an insert whose response was lost.
+const mostCopies = 5
+
+var doubtCopies = Doubt{Reason: ReasonChangeRows, Message: "change rows were copied, which can push older changes off the dashboards: find out who inserted them"}
+
 // A settledRow is a stored row that no further event can affect.
 type settledRow struct {
 	*change.Stored
@@ -150,6 +155,9 @@ func (c *changeChecker) settle(after time.Time) {
 	stored, missing := c.comparison.Stored, c.comparison.Missing
 	for id := range stored {
 		_, replaced := missing[id]
+		if copies := change.MostCopies(stored[id]); copies > mostCopies && stored[id][0].Time.After(after) {
+			c.doubt(doubtCopies, stored[id][0].Time, copies)
+		}
 		stored[id] = slices.DeleteFunc(stored[id], func(s *change.Stored) bool {
 			if !s.Time.After(after) {
 				return false
@@ -197,7 +205,7 @@ func (c *changeChecker) finish() error {
 	}
 	// Lost raw rows leave other changes than the archiver saw. A restore of VictoriaLogs also loses the change rows of the
 	// events shortly before.
-	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), gap.Gap.OfLog)
+	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), func(g gap.Gap) bool { return !coverage.IsOfArchive(g) })
 	lossy, lead := len(losses) > 0, max(c.Deadline, attribution.DefaultDeadline)+format.ArrivalTime
 	for key := range c.differences {
 		lossy = lossy || !key.changeRows

@@ -96,6 +96,11 @@ func TestVerifyChangeRows(t *testing.T) {
 	check("forged", "minted", live, forged(archivetest.ChangeEpoch, nil), "Inserted")
 	check("forged on a day without events", "minted", live, forged(archivetest.ChangeEpoch.Add(-2*timing.Day), nil), "Inserted")
 	check("signed by a stranger", "minted", live, forged(time.Now().Add(time.Hour), stranger), "UnknownKey")
+	copied := func(times int) func(change.Row) []change.Row {
+		return func(r change.Row) []change.Row { return slices.Repeat([]change.Row{r}, times) }
+	}
+	check("inserted twice", "minted", live, copied(2))
+	check("copied many times", "minted", live, copied(500), "ChangeRows")
 	check("removed", "minted", live, removed, "Removed")
 	check("removed correction", "late", live, removed, "ChangeRows")
 	check("not backfilled", "minted", backfilled, removed, "ChangeRows")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/mintlog/mintlog/internal/change"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/vlogs"
 )
@@ -42,6 +43,10 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 				return errNotExported
 			}
 			if index == len(kinds) {
+				if decoder.HadRepeatedName() {
+					return errRepeatedName
+				}
+				c.noteSkipped(r)
 				if kinds = append(kinds, int8(kindOf(r, cluster))); index%progressRows == 0 {
 					c.Tell("", index)
 				}
@@ -78,6 +83,27 @@ func kindOf(r format.Fields, cluster string) rowKind {
 	}
 	return unbatchedRows
 }
+
+// noteSkipped counts a row that no pass checks. mintlog's change and gap rows, and other clusters' rows, are usual in an export.
+// Any other row can be an invented event.
+func (c *checker) noteSkipped(r format.Fields) {
+	if len(r) == 0 || kindOf(r, c.cluster) != unrelatedRows {
+		return
+	}
+	c.verdict.Skipped++
+	source, cluster := r.Get("log_source"), r.Get(format.FieldCluster)
+	isOfAnotherCluster := cluster != "" && cluster != c.cluster
+	if source == change.Source || source == format.GapSource || isOfAnotherCluster {
+		return
+	}
+	at, _ := r.Time(format.FieldTime) // the doubt needs no time
+	c.doubt(doubtSkipped, at, 1)
+}
+
+var doubtSkipped = Doubt{Reason: ReasonUnsigned, Message: "the export has rows of other log sources, which nothing signs and who --log may read as events"}
+
+// errRepeatedName is for a row that VictoriaLogs cannot have returned, and that readers would read in different ways.
+var errRepeatedName = errors.New("must not repeat a key")
 
 // errNotExported replaces the errors of the JSON decoder, which quote the input.
 var errNotExported = errors.New("must be a complete JSON object with string values and at most 16 MiB, as /select/logsql/query returns it")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/mintlog/mintlog/internal/coverage"
@@ -58,7 +59,8 @@ func (c *checker) addSeal(r format.Fields) error {
 			l.first, l.rows = timing.Earliest(l.first, time.UnixMicro(at).UTC()), l.rows+1
 		}
 	}
-	if !format.HasOwnStream(r) || r.Get(format.FieldBatch) != s.Batch || !at.Truncate(timing.Day).Equal(format.SeriesStart(s.Series)) {
+	hasOwnPlace := r.Get(format.FieldSeries) == s.Series && r.Get(format.FieldNumber) == strconv.Itoa(s.Number)
+	if !hasOwnPlace || !format.HasOwnStream(r) || r.Get(format.FieldBatch) != s.Batch || !at.Truncate(timing.Day).Equal(format.SeriesStart(s.Series)) {
 		c.report(Altered, "", at, 1) // queries would not find this seal
 	}
 	if l.trusted || c.links[l.digest] == nil {

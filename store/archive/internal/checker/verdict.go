@@ -76,6 +76,9 @@ type Verdict struct {
 	ChangeRows          int `json:"changeRows,omitempty"`          // with a valid signature
 	UnwrittenChangeRows int `json:"unwrittenChangeRows,omitempty"` // that are not due yet, or could not be backfilled
 
+	// Skipped is the number of rows of an export that are of another cluster or log source, and were not checked.
+	Skipped int `json:"skipped,omitempty"`
+
 	// Losses are the missing batches and rows that nobody has accepted, whether they are differences or doubts.
 	Losses []gap.Gap `json:"-"`
 	// Confirmed is the newest row of the batches that VerifyOptions.Heads confirms.

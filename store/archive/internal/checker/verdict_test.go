@@ -235,3 +235,38 @@ func TestSealOfANewerFormatIsAnError(t *testing.T) {
 	require.NoError(t, err, "only a trusted key can stop the verification")
 	assert.Equal(t, "Inserted", archivetest.Findings(verdict))
 }
+
+func TestFieldsThatPlaceASeal(t *testing.T) {
+	for _, field := range []string{format.FieldSeries, format.FieldNumber} {
+		t.Run(field, func(t *testing.T) {
+			s := newScenario(t)
+			s.rows[5][field] = "7"
+			verdict, err := s.verify()
+			require.NoError(t, err)
+			require.Len(t, verdict.Differences, 1)
+			assert.Equal(t, checker.Altered, verdict.Differences[0].Fault)
+		})
+	}
+}
+
+func TestSkippedRowsOfAnExport(t *testing.T) {
+	for name, c := range map[string]struct {
+		changes format.Row
+		want    string
+	}{
+		"an event without a log source": {format.Row{"log_source": ""}, "Unsigned"},
+		"nor a cluster":                 {format.Row{"log_source": "", format.FieldCluster: ""}, "Unsigned"},
+		"an event of another cluster":   {format.Row{format.FieldCluster: "other"}, ""},
+		"a change row":                  {format.Row{"log_source": "mintlog_change"}, ""},
+		"a gap row":                     {format.Row{"log_source": format.GapSource}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t)
+			s.copyUnsigned(c.changes)
+			verdict, err := s.verify()
+			require.NoError(t, err)
+			assert.Equal(t, 1, verdict.Skipped)
+			assert.Equal(t, c.want, archivetest.Findings(verdict))
+		})
+	}
+}

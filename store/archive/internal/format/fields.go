@@ -68,6 +68,7 @@ type Decoder struct {
 	tokens   jsontext.Decoder
 	fields   Fields
 	unquoted []byte
+	repeated bool
 }
 
 // LenientJSON accepts what VictoriaLogs can return. Invalid UTF-8 is replaced, and the last of two equal names counts.
@@ -94,8 +95,13 @@ func (d *Decoder) Decode(line []byte) (Fields, error) {
 	if _, err := d.tokens.ReadToken(); !errors.Is(err, io.EOF) {
 		return nil, errNotRow
 	}
-	return sortedByName(slices.Clone(d.fields)), nil
+	fields := sortedByName(slices.Clone(d.fields))
+	d.repeated = len(fields) < len(d.fields)
+	return fields, nil
 }
+
+// HadRepeatedName reports whether the last decoded object had a name more than once.
+func (d *Decoder) HadRepeatedName() bool { return d.repeated }
 
 func (d *Decoder) readMembers(line string) error {
 	isUTF8 := utf8.ValidString(line)
