@@ -21,6 +21,8 @@ type Log struct {
 	Probing coverage.Probing // zero if it is not known
 	// Unreadable is set if a part of the files could not be read. The events are still published, but close no gap.
 	Unreadable error
+	// IsVouchedFor replays files that show no sign of this installation.
+	IsVouchedFor bool
 }
 
 const (
@@ -32,25 +34,10 @@ const (
 // RunLog replays the events of saved files instead of the archive's. Anyone may have edited those files, so the events are
 // marked like all replayed ones: their rows never count as signed.
 func (r *Replay) RunLog(ctx context.Context, log Log) (result Result, err error) {
-	if log.Probing.IsOfAnotherInstallation(log.Saved) {
-		return result, errors.New("nothing was replayed: the files have the probes of another mintlog installation")
-	}
-	gaps, err := r.checkGapsAgainst(ctx, log)
+	events, gaps, err := r.PlanLog(ctx, log)
 	if err != nil {
 		return result, err
 	}
-	var events []event.Event
-	for _, e := range log.Events {
-		switch at := e.RequestReceivedTimestamp; {
-		case at.Before(r.Query.Start), !at.Before(r.Query.End):
-		case e.Stage != event.RequestReceived && !e.Eligible():
-			result.Refused++
-		default:
-			e.Source = coverage.ReplaySource
-			events = append(events, e)
-		}
-	}
-	slices.SortStableFunc(events, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
 	replaying := coverage.NewReplay(ctx)
 	for batch := range slices.Chunk(events, logBatch) {
 		if err := r.publish(replaying, batch); err != nil {
@@ -67,6 +54,41 @@ func (r *Replay) RunLog(ctx context.Context, log Log) (result Result, err error)
 	}
 	result.Gaps = gaps
 	return result, r.closeGaps(ctx, gaps)
+}
+
+// ErrUnknownLog is returned for files that show no sign of this installation.
+var ErrUnknownLog = errors.New("nothing was replayed")
+
+// PlanLog returns the events that RunLog would publish, and what it would do with each open gap. It changes nothing.
+func (r *Replay) PlanLog(ctx context.Context, log Log) (events []event.Event, gaps []GapResult, err error) {
+	if log.Probing.IsOfAnotherInstallation(log.Saved) {
+		return nil, nil, errors.New("nothing was replayed: the files have the probes of another mintlog installation")
+	}
+	if reason := coverage.WhyNotOurs(log.Saved, r.knownProbes(ctx, log)); reason != "" && !log.IsVouchedFor {
+		return nil, nil, fmt.Errorf("%w: %s", ErrUnknownLog, reason)
+	}
+	for _, e := range log.Events { // with the refusals: without its refusal, a request reads as one that may have succeeded
+		if at := e.RequestReceivedTimestamp; !at.Before(r.Query.Start) && at.Before(r.Query.End) {
+			e.Source = coverage.ReplaySource
+			events = append(events, e)
+		}
+	}
+	slices.SortStableFunc(events, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
+	gaps, err = r.checkGapsAgainst(ctx, log)
+	return events, gaps, err
+}
+
+// knownProbes falls back on the archiver's record, which only the user of an embedded stream may read.
+func (r *Replay) knownProbes(ctx context.Context, log Log) coverage.Probing {
+	if log.Probing.Series != 0 || !r.Embedded {
+		return log.Probing
+	}
+	batch, _, _ := r.Stream.LastBatch(ctx) // without it nothing is known
+	runs, _ := coverage.RunsOfBatch(batch)
+	if len(runs) == 0 {
+		return log.Probing
+	}
+	return coverage.Probing{Series: runs[len(runs)-1].Series, Periods: runs}
 }
 
 // checkGapsAgainst returns the result that each open gap will have if the replay of a log completes.
@@ -94,6 +116,9 @@ func (r *Replay) whyNotFilled(g gap.Gap, log Log) string {
 	if g.From.IsZero() && r.NothingBefore {
 		g.From, from = r.Query.Start, r.Query.Start
 	}
+	if log.Unreadable != nil {
+		return "a part of the files is unreadable"
+	}
 	if reason := log.Probing.WhyNotFilled(g, log.Saved); reason != "" {
 		return reason
 	}
@@ -109,5 +134,10 @@ func (r *Replay) awaitConsumers(ctx context.Context, gaps []GapResult) error {
 	defer cancel()
 	r.Progress("waiting for the projector and the archiver")
 	const poll = 250 * time.Millisecond
-	return errors.Join(r.Stream.AwaitHandled(ctx, stream.ProjectorEvents, poll), r.Stream.AwaitHandled(ctx, stream.ArchiverEvents, poll))
+	for _, consumer := range []stream.Consumer{stream.ProjectorEvents, stream.ArchiverEvents, stream.ArchiverAttempts} {
+		if err := r.Stream.AwaitHandled(ctx, consumer, poll); err != nil {
+			return err
+		}
+	}
+	return nil
 }

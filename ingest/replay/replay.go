@@ -33,7 +33,7 @@ type Replay struct {
 // A Result is what a replay did.
 type Result struct {
 	Published    int
-	Refused      int // denied requests and dry runs, which are skipped
+	Refused      int // denied requests and dry runs, which a replay of the archive skips
 	Contradicted int // unsigned rows that contradict signed ones, which are skipped
 	Gaps         []GapResult
 }

@@ -3,13 +3,17 @@ package replay
 import (
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
@@ -180,4 +184,65 @@ func TestReplayUnderAnotherClusterName(t *testing.T) {
 		wait.True(t, func() bool { return len(victorialogs.Rows(t, p.url, `{log_source="mintlog_gap"}`)) > 0 })
 		staysOpen(t, `one of ["root-cluster"]`)
 	})
+}
+
+func TestSavedLog(t *testing.T) {
+	began := time.Now().UTC().Add(-time.Hour).Truncate(time.Second)
+	lost := gap.Gap{Source: "file:audit.log", From: began.Add(5 * time.Minute), Until: began.Add(6 * time.Minute), FoundAt: time.Now()}
+	request := auditlog.Mint(lost.From, 0)
+	for name, c := range map[string]struct {
+		change    func(*Log)
+		published int
+		closes    bool
+		err       string
+	}{
+		"of this installation":      {change: func(*Log) {}, published: 2, closes: true},
+		"without probes":            {change: func(l *Log) { l.Saved.Probes = nil }, err: "none of mintlog's probes"},
+		"that the user vouches for": {change: func(l *Log) { l.Saved.Probes, l.IsVouchedFor = nil, true }, published: 2},
+		"of an older installation":  {change: func(l *Log) { l.Probing = coverage.Probing{Series: time.Now().Unix()} }, err: "not known to have sent"},
+		"of another installation":   {change: func(l *Log) { l.Probing.Series, l.IsVouchedFor = 1, true }, err: "another mintlog installation"},
+		"that is damaged":           {change: func(l *Log) { l.Unreadable = errors.New("damaged") }, published: 2, err: "closed no gap"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := streamtest.Open(t, stream.Options{})
+			require.NoError(t, s.RecordGap(t.Context(), lost))
+			log := Log{
+				Events:  []event.Event{auditlog.Received(request), auditlog.Refused(request), auditlog.Mint(began.Add(-time.Minute), 1), auditlog.Mint(time.Now().Add(time.Hour), 2)},
+				Saved:   coverage.SavedLog{First: began, Last: time.Now(), Probes: []coverage.SavedProbe{{Probe: coverage.Probe{Series: began.Unix(), Number: 1}, At: lost.From}}},
+				Probing: coverage.Probing{Series: began.Unix(), Rosters: []coverage.Roster{{Series: began.Unix(), First: 1}}},
+			}
+			c.change(&log)
+			stored := func() (messages int, isClosed bool) {
+				_, consumers, err := s.Inspect(t.Context())
+				require.NoError(t, err)
+				for _, consumer := range consumers {
+					if strings.HasPrefix(string(consumer.Name), "archiver") {
+						messages += int(consumer.Pending)
+					}
+				}
+				gaps, err := s.Gaps(t.Context())
+				require.NoError(t, err)
+				return messages, !gaps[0].Open()
+			}
+			r := &Replay{Stream: s, Embedded: true, Progress: t.Logf, Query: archive.Query{Start: began, End: time.Now()}}
+
+			events, gaps, _ := r.PlanLog(t.Context(), log)
+			assert.Len(t, events, c.published)
+			assert.Equal(t, c.closes, slices.ContainsFunc(gaps, func(g GapResult) bool { return g.Closed }))
+			messages, isClosed := stored()
+			assert.Zero(t, messages, "after the plan")
+			assert.False(t, isClosed, "after the plan")
+
+			result, err := r.RunLog(t.Context(), log)
+			if c.err == "" {
+				assert.NoError(t, err)
+			} else {
+				assert.ErrorContains(t, err, c.err)
+			}
+			assert.Equal(t, c.published, result.Published)
+			messages, isClosed = stored()
+			assert.Equal(t, c.published, messages)
+			assert.Equal(t, c.closes, isClosed)
+		})
+	}
 }

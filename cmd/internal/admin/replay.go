@@ -16,6 +16,7 @@ import (
 	"github.com/mintlog/mintlog/cmd/printable"
 	"github.com/mintlog/mintlog/ingest/replay"
 	"github.com/mintlog/mintlog/store/archive"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/stream"
 )
 
@@ -28,8 +29,12 @@ type replayFlags struct {
 	since, until  cli.TimeFlag
 	logs          []string
 	nothingBefore bool
+	dryRun        bool
+	trustLog      bool
 	silence       time.Duration
 	deprecated    deprecatedReplayFlags
+
+	own attribution.Identities // set by readLog
 }
 
 func replayCommand() *cobra.Command {
@@ -49,13 +54,15 @@ the outcome for each open gap.
 With --log, it reads audit log files instead, such as those saved from a lost
 node. It closes a gap only if the files cover its time, and the probes in them
 show that they are the missing log. That takes permission to get the
-mintlog-seals ConfigMap. Replayed events never count as signed.
+mintlog-seals ConfigMap. Replayed events never count as signed, and cannot be
+removed, so run it with --dry-run first. Files without this installation's probes
+are refused, unless you pass --trust-log.
 
 If an external stream is full, replay waits. With --state, stop "mintlog all"
 first; if that stream fills up, replay stops and prints how to continue. The
 exit status is 1 if any event in the range was not replayed.`,
 		Example: `  mintlog replay --nats auto --since 30d
-  mintlog replay --nats auto --log saved/cp-2/
+  mintlog replay --nats auto --log saved/cp-2/ --dry-run
   mintlog replay --nats nats://nats:4222 --victorialogs http://victoria-logs:9428 --since 30d
   mintlog replay --state /var/lib/mintlog --since 2026-03-01T10:00:00Z --until 2026-03-01T14:00:00Z`,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -70,6 +77,8 @@ exit status is 1 if any event in the range was not replayed.`,
 	f.from.Bind(flags)
 	cli.BindRange(flags, &f.since, &f.until)
 	flags.StringArrayVar(&f.logs, "log", nil, "read this audit log file, glob or directory (- for stdin) instead of VictoriaLogs; repeatable")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "with --log: print which gaps the files would close and what they would add, and change nothing")
+	flags.BoolVar(&f.trustLog, "trust-log", false, "with --log: replay files that show no sign of this installation, such as those from before it")
 	flags.Var(&f.keys.Public, "public-key", "public signing keys; if given, unsigned rows that contradict signed ones are skipped")
 	flags.BoolVar(&f.nothingBefore, "nothing-before", false, "treat gaps with an unknown start as starting at --since")
 	flags.Var(cli.Duration{Value: &f.silence, Least: time.Second}, "silence", "longest pause in the other pipeline's events that still covers a gap; raise it for quiet clusters")
@@ -81,6 +90,11 @@ exit status is 1 if any event in the range was not replayed.`,
 }
 
 func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io.Writer) (err error) {
+	if len(f.logs) == 0 {
+		if err := errors.Join(cli.Unless(!f.dryRun, "--dry-run requires --log"), cli.Unless(!f.trustLog, "--trust-log requires --log")); err != nil {
+			return err
+		}
+	}
 	r := &replay.Replay{Embedded: f.where.URL == "", NothingBefore: f.nothingBefore, Silence: f.silence}
 	if r.Query.Start, r.Query.End, err = cli.Between(f.since, cmp.Or(f.until, "now"), time.Now()); err != nil {
 		return err
@@ -103,7 +117,7 @@ func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io
 	if r.Stream, err = f.where.Use(ctx, p); err != nil {
 		return err
 	}
-	if err := awaitStreams(ctx, r.Stream, f.where.Deprecated.MayCreate(), progress); err != nil {
+	if err := awaitStreams(ctx, r.Stream, f.where.Deprecated.MayCreate() && !f.dryRun, progress); err != nil {
 		return err
 	}
 	if archived != nil && !named {
@@ -115,16 +129,19 @@ func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io
 	defer stop()
 	r.Progress = say
 	var result replay.Result
-	if archived == nil {
+	switch {
+	case f.dryRun:
+		return withTrustAdvice(previewLog(ctx, out, r, log, f.own))
+	case archived == nil:
 		result, err = r.RunLog(ctx, log)
-	} else {
+	default:
 		r.Archive = archived.WithKeys(f.keys.Public)
 		result, err = r.Run(ctx)
 	}
 	if err == nil {
 		printReplay(out, r.Query, result)
 	}
-	return err
+	return withTrustAdvice(err)
 }
 
 // openArchive consults the cluster only for --nats auto. Any other stream may belong to another installation than the
@@ -187,10 +204,14 @@ func printReplay(out io.Writer, q archive.Query, result replay.Result) {
 	if result.Contradicted > 0 {
 		fmt.Fprintf(out, "skipped %d unsigned rows that contradict signed ones\n", result.Contradicted)
 	}
-	for _, g := range result.Gaps {
-		outcome := "left open"
+	printGapResults(out, result.Gaps, "closed", "left open")
+}
+
+func printGapResults(out io.Writer, gaps []replay.GapResult, closed, leftOpen string) {
+	for _, g := range gaps {
+		outcome := leftOpen
 		if g.Closed {
-			outcome = "closed"
+			outcome = closed
 		}
 		fmt.Fprintf(out, "%s the gap of %s: %s\n", outcome, cli.GapExtent(g.Gap), printable.Escape(g.Reason))
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -31,15 +32,18 @@ func (f *replayFlags) readLog(ctx context.Context, stdin io.Reader, progress io.
 	} else {
 		log.Probing = record.Probing
 	}
-	own := attribution.InNamespace(mintlog.Namespace)
+	if log.Probing.Series == 0 && f.where.URL != "" {
+		warn("This installation's probes are not known, so another installation's files would not be recognized.")
+	}
+	f.own = attribution.InNamespace(mintlog.Namespace)
 	if users := live.SettingsOf(mintlog).OwnUsers; len(users) > 0 {
-		own = attribution.Components(users)
+		f.own = attribution.Components(users)
 	}
 	files := &logfile.Source{Paths: f.logs, Stdin: stdin, Progress: progress, Warn: warn}
 	err = files.ReadStreamed(ctx, func(e event.Event) {
 		if probe, isProbe := coverage.ProbeOf(&e); !isProbe {
 			log.Events = append(log.Events, e)
-		} else if own.OriginOf(&e) == attribution.OriginMintlog { // any client can imitate one
+		} else if f.own.OriginOf(&e) == attribution.OriginMintlog { // any client can imitate one
 			log.Saved.Probes = append(log.Saved.Probes, coverage.SavedProbe{Probe: probe, At: e.RequestReceivedTimestamp})
 		}
 	})
@@ -50,6 +54,13 @@ func (f *replayFlags) readLog(ctx context.Context, stdin io.Reader, progress io.
 		return log, fmt.Errorf("--log: the input must hold only one cluster, not %d", len(files.Logs.Clusters))
 	}
 	log.Saved.First, log.Saved.Last, log.Saved.Coverage = files.Logs.First, files.Logs.Last, files.Logs.Coverage.Coverage
-	log.Unreadable = files.Logs.Incomplete
+	log.Unreadable, log.IsVouchedFor = files.Logs.Incomplete, f.trustLog
 	return log, nil
+}
+
+func withTrustAdvice(err error) error {
+	if errors.Is(err, replay.ErrUnknownLog) {
+		return fmt.Errorf("%w. If they are this cluster's audit log, pass --trust-log; a replay cannot be undone", err)
+	}
+	return err
 }

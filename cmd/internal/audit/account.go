@@ -38,6 +38,7 @@ type Entry struct {
 	coverage.Entry
 	Pending, Unattributed bool // it names no user yet, or for good
 	Disputed              bool // the audit log and the ledger disagree on its user
+	Mismatch              bool // the audit log has its request only from another user
 	InGap                 bool
 }
 

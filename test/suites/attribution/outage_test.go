@@ -3,6 +3,7 @@ package attribution
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -61,12 +62,26 @@ func TestOutage(t *testing.T) {
 		c.awaitOutput(t, who+" --strict", "is current")
 	})
 
+	t.Run("of the archiver excuses no bypass", func(t *testing.T) {
+		bypassed := c.minted(t, "bypassed")
+		require.NoError(t, c.Process("archive").Stop())
+		bypassed.request(sandbox.Call{Config: c.FrontProxy(c.MintAddress(), "jane", "tenant-acme-admin")}, "mint")
+		c.awaitOutput(t, "mintlog who "+shortDeadline+" "+bypassed.credential, "Now: the audit log has no request for the current password")
+		require.NoError(t, c.Process("archive").Restart(t.Context()))
+		bypassed.mintAs(jane, "jane")
+		bypassed.awaitArchived("jane")
+		require.NoError(t, c.DeleteRelease(t.Context(), acme, "postgres-bypassed"))
+	})
+
 	t.Run("of a node names it", func(t *testing.T) {
 		require.NoError(t, c.Process("ingest").ReplaceArgument("--audit-log="+c.AuditLog(1), "--audit-log="+filepath.Join(t.TempDir(), "audit.log")))
 		restart(t, "ingest")
 		throughTheNode := jane
 		throughTheNode.Server = 1
 		a.request(throughTheNode, "mint")
+		refused, err := c.Do(t.Context(), sandbox.Call{Person: sandbox.Ivan, Server: 1, Path: a.credential + "/mint"})
+		require.NoError(t, err)
+		require.Equal(t, http.StatusForbidden, refused.Code)
 		survivor, lost, _ := strings.Cut(probed, ",")
 		wait.True(t, func() bool {
 			record, err := seals.Read(t.Context(), c.Kubernetes(operator, 0).CoreV1().ConfigMaps(sandbox.Namespace))
@@ -112,6 +127,23 @@ func TestOutage(t *testing.T) {
 		assert.Error(t, err, out)
 	})
 
+	t.Run("is left alone by a dry run", func(t *testing.T) {
+		out, err := mintlog("replay", "--nats="+nats, "--log="+save(t, saved), "--dry-run")
+		require.NoError(t, err, out)
+		assert.Regexp(t, `(?s)denied requests and dry runs: 1\n.*outage.app +mint +jane\n.*would close the gap of archive:probes`, out)
+		awaitGaps(t, "Open +archive:probes")
+	})
+
+	t.Run("is not filled from files without probes", func(t *testing.T) {
+		withoutProbes := save(t, regexp.MustCompile(`(?m)^.*mintlog-probe.*\n`).ReplaceAll(saved, nil))
+		out, err := replay(withoutProbes)
+		assert.Error(t, err)
+		assert.Regexp(t, "nothing was replayed.*--trust-log", out)
+		out, err = mintlog("replay", "--nats="+nats, "--log="+withoutProbes, "--trust-log", "--dry-run")
+		assert.NoError(t, err, out)
+		assert.Contains(t, out, "would leave open the gap")
+	})
+
 	t.Run("is closed by its saved log, whose events are not trusted", func(t *testing.T) {
 		out, err := replay(save(t, saved))
 		require.NoError(t, err, out)
@@ -119,6 +151,7 @@ func TestOutage(t *testing.T) {
 		c.awaitOutput(t, history, `new password +jane +4 `)
 		awaitGaps(t, "Closed +archive:probes")
 		c.awaitOutput(t, who+" --strict", `new password \(unsigned\).* jane`)
+		c.awaitOutput(t, who+" --denied --strict", `mint refused \(unsigned\).* ivan`)
 		out, err = mintlog("verify")
 		assert.NoError(t, err, out)
 		assert.Contains(t, out, "Result: cannot tell")

@@ -98,6 +98,7 @@ func entryOf(c *v1alpha1.Credential, o v1alpha1.Operation) audit.Entry {
 		Pending:      o.Attribution == v1alpha1.AttributionPending,
 		Unattributed: o.Attribution == v1alpha1.AttributionUnattributed,
 		Disputed:     hasFinding(c, history.FindingMismatch, o.Revision) || hasFinding(c, history.FindingConflict, o.Revision),
+		Mismatch:     hasFinding(c, history.FindingMismatch, o.Revision),
 		InGap:        hasFinding(c, history.FindingGap, o.Revision),
 	}
 }

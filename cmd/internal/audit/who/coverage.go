@@ -3,6 +3,7 @@ package who
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -145,6 +146,9 @@ func (s *Search) report(c coverage.Coverage) {
 }
 
 func (s *Search) enforceStrict(c coverage.Coverage) error {
+	if s.Strict && s.hasContradiction {
+		return errors.New("--strict: a row contradicts the ledger")
+	}
 	fails := func(span coverage.Span) bool { return !s.AllowAccepted || span.Cause != coverage.AcceptedGap }
 	return cli.Unless(!s.Strict || !slices.ContainsFunc(c.Missing, fails), "--strict: a part of the time range is not covered")
 }

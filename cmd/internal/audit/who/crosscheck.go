@@ -30,6 +30,8 @@ type Row struct {
 	Entry *audit.Entry
 	// HistoryOnly is set if the source has no event for Entry. The Event is then made from Entry.
 	HistoryOnly bool
+	// ContradictsLedger is set for a replayed or unsigned request that names another user than its entry was made for.
+	ContradictsLedger bool
 }
 
 // CheckOptions say what the listing is compared with.
@@ -157,7 +159,11 @@ func (c *Checker) Add(change *attribution.Change) error {
 	r := &Row{Change: change, ID: change.Event.Identity()}
 	at := r.at()
 	if a := c.known(&r.Event); a != nil {
-		a.link(r)
+		if r.ContradictsLedger = a.refutes(r); r.ContradictsLedger {
+			r.Effect = attribution.EffectUnknown
+		} else {
+			a.link(r)
+		}
 	}
 	c.latest = cmp.Or(c.latest, at)
 	c.insert(r)
@@ -166,6 +172,22 @@ func (c *Checker) Add(change *attribution.Change) error {
 		c.excludeUnbounded()
 	}
 	return err
+}
+
+// refutes reports whether a row that mintlog has not signed claims an entry that the ledger has for another user. The mint
+// server shows a name only if it fits the ledger's digest.
+func (a *account) refutes(r *Row) bool {
+	isUnsigned := r.Signature == attribution.Unsigned || r.Event.Source == coverage.ReplaySource
+	if !isUnsigned || !r.Class.IsRequest() || r.Class.Outcome != attribution.Succeeded {
+		return false
+	}
+	return slices.ContainsFunc(a.Entries, func(entry audit.Entry) bool {
+		isClaimed := entry.JoinKey == match.JoinKey(entry.ID, r.Event.AuditID) && match.CouldCommitAt(&r.Event, entry.At)
+		if entry.By == "" {
+			return isClaimed && entry.Mismatch
+		}
+		return isClaimed && entry.By != r.Event.EffectiveUser()
+	})
 }
 
 // link notes which entry a row stands for. Without join keys, a row can fit several. It then gets none of their IDs, but

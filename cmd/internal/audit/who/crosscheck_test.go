@@ -2,6 +2,7 @@ package who
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -326,5 +327,42 @@ func TestAccountThatIsBeingDeleted(t *testing.T) {
 		require.NoError(t, archive.ChangesOf(events, archive.Query{}, archive.ChangeOptions{JoinOptions: checker.JoinOptions()}, checker.Add))
 		require.NoError(t, checker.Flush())
 		assert.Equal(t, []string{want, "100 Done jane"}, rows)
+	}
+}
+
+func TestRowThatContradictsTheLedger(t *testing.T) {
+	mismatch := entry(2, 100, "")
+	mismatch.Mismatch = true
+	for name, c := range map[string]struct {
+		user        string
+		at, code    int
+		signature   attribution.Signature
+		entry       audit.Entry
+		contradicts bool
+	}{
+		"an edited name":                   {"mallory", 100, 201, attribution.Unsigned, mismatch, true},
+		"after the true file was replayed": {"mallory", 100, 201, attribution.Unsigned, entry(2, 100, "jane"), true},
+		"the true name":                    {"jane", 100, 201, attribution.Unsigned, entry(2, 100, "jane"), false},
+		"before the projector has it":      {"jane", 100, 201, attribution.Unsigned, entry(2, 100, ""), false},
+		"a rival that was refused":         {"mallory", 100, 409, attribution.Unsigned, entry(2, 100, "jane"), false},
+		"a request with another audit ID":  {"mallory", 101, 201, attribution.Unsigned, entry(2, 100, "jane"), false},
+		"an audit ID that was used again":  {"mallory", 100, 201, attribution.Unsigned, madeBy(100, entry(2, 900, "jane")), false},
+		"a signed row":                     {"mallory", 100, 201, attribution.Signed, entry(2, 100, "jane"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := mint(c.at, c.code)
+			e.User.Username = c.user
+			namespace, credential := e.Account()
+			var out strings.Builder
+			s := &Search{Options: &Options{Strict: true, Output: "json"}, Out: &out, Progress: io.Discard}
+			checker := NewChecker(CheckOptions{
+				Coverage: &coverage.Coverage{}, Now: second(3600), Listed: []*audit.Account{{Namespace: namespace, Name: credential, Entries: []audit.Entry{c.entry}}},
+			}, s.show)
+			record := attribution.Record{Event: e, Class: attribution.Classify(&e, attribution.InNamespace("mintlog")), Signature: c.signature}
+			require.NoError(t, checker.Add(attribution.NewChange(record)))
+			require.NoError(t, checker.Flush())
+			assert.Equal(t, c.contradicts, strings.Contains(out.String(), `"contradictsLedger":true`), out.String())
+			assert.Equal(t, c.contradicts, s.enforceStrict(coverage.Coverage{}) != nil)
+		})
 	}
 }

@@ -35,6 +35,7 @@ type answer struct {
 	PersonSource      string                `json:"personSource,omitempty"`
 	Signature         attribution.Signature `json:"signature"` // Signed, Unsigned or Unchecked
 	Contradicted      bool                  `json:"contradicted,omitempty"`
+	ContradictsLedger bool                  `json:"contradictsLedger,omitempty"`
 	Source            string                `json:"source"`                // AuditLog, or History if the archive lacks the change
 	OperationID       string                `json:"operationID,omitempty"` // of the entry in the account's history
 
@@ -51,7 +52,7 @@ func newAnswer(c *Row) answer {
 		Time: e.RequestReceivedTimestamp, Namespace: namespace, Credential: credential, What: c.What(), Effect: c.Effect,
 		Stage: e.Stage, AuditID: e.AuditID, AccountUID: c.AccountUID(), EventID: c.ID, Source: "AuditLog",
 		Kind: c.Class.Kind(), Committed: c.Commit != nil, PasswordUnchanged: c.PasswordUnchanged(),
-		Signature: cmp.Or(c.Signature, "Unchecked"), Contradicted: c.Contradicted,
+		Signature: cmp.Or(c.Signature, "Unchecked"), Contradicted: c.Contradicted, ContradictsLedger: c.ContradictsLedger,
 	}
 	if c.HistoryOnly {
 		a.Source = "History"

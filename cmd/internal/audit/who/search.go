@@ -30,15 +30,16 @@ type Search struct {
 	Width         int // of Out, in columns; 0 if it is not a terminal
 	Now           time.Time
 
-	cluster      audit.Cluster   // nil in mintlog-audit
-	view         audit.View      // nil if there is no cluster to ask
-	files        *logfile.Source // the Source, with --log
-	coverage     audit.Coverage  // of the source, at all times
-	archiveStart time.Time       // replaces the default --since on a younger installation
-	unchecked    []coverage.Span // reported with the coverage, but no evidence that anything is missing
-	refused      []string        // the permissions that the caller lacks
-	sealsRefused bool            // one of them is for the keys
-	accounts     accounts
+	cluster          audit.Cluster   // nil in mintlog-audit
+	view             audit.View      // nil if there is no cluster to ask
+	files            *logfile.Source // the Source, with --log
+	coverage         audit.Coverage  // of the source, at all times
+	archiveStart     time.Time       // replaces the default --since on a younger installation
+	unchecked        []coverage.Span // reported with the coverage, but no evidence that anything is missing
+	refused          []string        // the permissions that the caller lacks
+	sealsRefused     bool            // one of them is for the keys
+	accounts         accounts
+	hasContradiction bool // a listed row contradicts the ledger
 
 	lines    []line                   // of the table, which is printed at the end
 	newest   map[string]*Row          // by namespace: the newest request that set a password, unless it is unsigned
@@ -114,6 +115,10 @@ func (s *Search) show(c *Row) error {
 	if c.Contradicted {
 		s.Warn("Ignored unsigned rows that contradict signed ones. The archive may have been tampered with; run mintlog verify%s", cli.ClusterArguments(s.Flags))
 	}
+	if c.ContradictsLedger {
+		s.hasContradiction = true
+		s.Warn("An unsigned row names another user than the ledger confirms. A replayed file may have been edited: do not rely on that name.")
+	}
 	if s.Output != "table" {
 		a := newAnswer(c)
 		if s.KMS {
@@ -130,6 +135,8 @@ func (s *Search) show(c *Row) error {
 		l = s.newKMSLine(c.Change)
 	case c.HistoryOnly:
 		l.markHistoryOnly(c)
+	case c.ContradictsLedger:
+		l.what = strings.ToLower(c.What()) + " contradicts the ledger"
 	}
 	if c.Signature == attribution.Unsigned {
 		l.what += unsignedMark
