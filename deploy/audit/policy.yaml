@@ -44,6 +44,19 @@ rules:
     verbs: ["create", "update", "patch", "delete", "deletecollection"]
     resources:
       - {group: secrets.lux.network, resources: ["kmssecrets"]}
+  # Changes after which a controller deletes account Secrets. Only these events name the user who caused that.
+  - level: Metadata
+    omitStages: ["RequestReceived"]
+    verbs: ["delete"]
+    resources:
+      - {group: "", resources: ["namespaces"]}
+  - level: Metadata
+    omitStages: ["RequestReceived"]
+    verbs: ["create", "update", "patch", "delete", "deletecollection"]
+    resources:
+      - {group: mintlog.github.io, resources: ["accountsets"]}
+      - {group: helm.toolkit.fluxcd.io, resources: ["helmreleases"]}
+      - {group: apps.cozystack.io}
   # Indirect access to Secrets, for mintlog exposure.
   - level: Metadata
     omitStages: ["RequestReceived"]

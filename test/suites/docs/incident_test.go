@@ -29,7 +29,7 @@ func TestIncidentGuides(t *testing.T) {
 	admin.must(t, mint+" --as noor")
 
 	t.Run("find who changed a password", func(t *testing.T) {
-		follow(t, "docs/guides/find-who-changed-a-password.md", namespace, admin, nil)
+		follow(t, "docs/guides/find-who-changed-a-password.md", namespace, admin, map[string]func(){"jq -r": nil}) // test/suites/attribution runs it
 	})
 	t.Run("fix a failed login", func(t *testing.T) {
 		follow(t, "docs/guides/fix-a-failed-login.md", namespace, noor, nil)

@@ -84,3 +84,29 @@ func TestMergedPolicyKeepsReceptions(t *testing.T) {
 		})
 	}
 }
+
+func TestPolicyLogsWhatRemovesAnAccount(t *testing.T) {
+	shipped, err := auditpolicy.LoadPolicyFromFile("../../../deploy/audit/policy.yaml")
+	require.NoError(t, err)
+	for _, c := range []struct {
+		verb, group, resource, subresource string
+		level                              auditv1.Level
+	}{
+		{"delete", "", "namespaces", "", auditv1.LevelMetadata},
+		{"delete", "mintlog.github.io", "accountsets", "", auditv1.LevelMetadata},
+		{"patch", "mintlog.github.io", "accountsets", "", auditv1.LevelMetadata},
+		{"delete", "helm.toolkit.fluxcd.io", "helmreleases", "", auditv1.LevelMetadata},
+		{"delete", "apps.cozystack.io", "postgreses", "", auditv1.LevelMetadata},
+		{"create", "batch", "jobs", "", auditv1.LevelMetadata},
+		{"get", "", "namespaces", "", auditv1.LevelNone},
+		{"patch", "helm.toolkit.fluxcd.io", "helmreleases", "status", auditv1.LevelNone},
+	} {
+		t.Run(c.verb+" "+c.resource+" "+c.subresource, func(t *testing.T) {
+			request := authorizer.AttributesRecord{
+				User: &user.DefaultInfo{Name: "jane"}, ResourceRequest: true, Namespace: "shop", Name: "shop",
+				Verb: c.verb, APIGroup: c.group, Resource: c.resource, Subresource: c.subresource,
+			}
+			require.EqualValues(t, c.level, auditpolicy.NewPolicyRuleEvaluator(shipped).EvaluatePolicyRule(request).Level)
+		})
+	}
+}
