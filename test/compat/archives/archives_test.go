@@ -136,6 +136,7 @@ func (c *comparison) verify(t *testing.T, s *state, record json.RawMessage) map[
 		require.NoError(t, json.Unmarshal(c.drive(t, driver, job), &reports[i]))
 		for _, report := range reports[i] { // the order of two with the same time is left open
 			slices.SortFunc(report.Log.Differences, func(a, b archive.Difference) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+			report.Log.Skipped = 0 // releases before 0.8.0 do not count them
 		}
 	}
 	assert.Equal(t, reports[0], reports[1], "expected is the earlier release")
