@@ -100,7 +100,8 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		inLedger, _ := c.entry(entry.Revision)
 		source, span := coverage.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
-		if entry.By == "" && !needed { // a loss in the archive does not explain why the projector has no name
+		// A gap in the archive does not explain why the projector has no name. Removed rows fail the verification by themselves.
+		if entry.By == "" && !needed && uncovered.Cause != coverage.RemovedRows {
 			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At})
 			explained = explained && isExcused
 		}
