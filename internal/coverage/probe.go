@@ -57,6 +57,14 @@ func (p Probe) Run(received time.Time) Run {
 	return r
 }
 
+// maxClockLead is how far a probe's time can lie beyond its arrival in the stream.
+const maxClockLead = time.Minute
+
+// Arrival is Run for a probe that the stream stored at a time.
+func (p Probe) Arrival(received, stored time.Time) Run {
+	return p.Run(earlier(received, stored.Add(maxClockLead)).UTC().Truncate(time.Microsecond))
+}
+
 // Probing is the state of the sender, as the mintlog-seals ConfigMap stores it.
 type Probing struct {
 	Series   int64         `json:"series"` // when the counter was created, in Unix seconds
@@ -80,6 +88,8 @@ type Probing struct {
 	// before CopiedFrom may be absent. A projector before 0.6.0 sets neither field.
 	Periods    []Run     `json:"periods,omitempty"`
 	CopiedFrom time.Time `json:"copiedFrom,omitzero"`
+	// Streamed are the periods whose probes have reached the stream, but not all the archive. A projector before 0.8.0 removes them.
+	Streamed []Run `json:"streamed,omitempty"`
 
 	// Rosters and Lost, oldest first, say whose log a hole lacks. A projector before 0.7.0 removes them.
 	Rosters []Roster     `json:"rosters,omitempty"`
@@ -125,29 +135,25 @@ func (p Probing) withHoles(recorded []gap.Gap, now time.Time, patience time.Dura
 		return recorded
 	}
 	if p.hasNoArchive(recorded) { // nothing can be missing from it until it is enabled
-		return slices.DeleteFunc(slices.Clone(recorded), func(g gap.Gap) bool { return g.Source == DisabledSource })
+		return selectGaps(recorded, func(g gap.Gap) bool { return g.Source != DisabledSource })
 	}
-	marks := NewWatermarks(p.Periods, time.Time{})
-	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
-		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
-	}
-	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: marks, Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
+	holes, _ := Archive{Now: now, Gaps: recorded, Watermarks: p.watermarks(p.Periods), Lost: p.Lost, Patience: patience}.unprobedFrom(time.Time{})
 	all := append(holes, recorded...)
 	slices.SortStableFunc(all, func(a, b gap.Gap) int { return b.FoundAt.Compare(a.FoundAt) })
 	return all
 }
 
-// DisabledSource is the source of the gap that grows while mintlog runs without VictoriaLogs.
-const DisabledSource = gap.Archive + "disabled"
-
-// WasDisabled reports whether mintlog ran without VictoriaLogs at some time between from and until.
-func WasDisabled(gaps []gap.Gap, from, until time.Time) bool {
-	return slices.ContainsFunc(gaps, func(g gap.Gap) bool { return g.Source == DisabledSource && g.From.Before(until) && g.End().After(from) })
+func (p Probing) watermarks(periods []Run) Watermarks {
+	marks := NewWatermarks(periods, time.Time{})
+	if marks.RequiredFrom = p.RequiredFrom; !p.RequiredFrom.IsZero() {
+		marks.RequiredFrom = later(p.RequiredFrom, p.CopiedFrom)
+	}
+	return marks
 }
 
 // hasNoArchive reports whether no probe has ever been archived, and the newest ones were not meant to be.
 func (p Probing) hasNoArchive(recorded []gap.Gap) bool {
-	return len(p.Periods) == 0 && WasDisabled(recorded, p.SentAt.Add(-p.Patience(0)), p.SentAt)
+	return len(p.Periods) == 0 && wasDisabled(recorded, p.SentAt.Add(-p.Patience(0)), p.SentAt)
 }
 
 // Unreached returns the addresses that have not answered for longer than a restart of kube-apiserver takes.

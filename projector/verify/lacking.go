@@ -26,6 +26,7 @@ type extent struct {
 
 	coverage        coverage.Coverage
 	archiveCoverage coverage.Coverage // without the gaps in the audit log, which the projector has too
+	hidingNames     []gap.Gap
 }
 
 func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent {
@@ -34,13 +35,15 @@ func newExtent(o *Options, log *archive.Verdict, retention time.Duration) extent
 		start:     slices.MaxFunc([]time.Time{start, o.Since}, time.Time.Compare),
 		oldest:    cmp.Or(log.First, o.Since, start),
 		confirmed: cmp.Or(log.Confirmed, log.Last),
+
+		hidingNames: coverage.Assess(o.Record.Gaps, o.Record.Probing, o.Now).HidingNames,
 	}
 	if last := len(o.proof.holes) - 1; last >= 0 && o.proof.holes[last].Until.IsZero() && o.proof.holes[last].From.Before(e.confirmed) {
 		e.confirmed = o.proof.holes[last].From
 	}
 	for _, g := range o.Record.Gaps {
-		if g.Open() && !coverage.IsChange(g.Source) { // that excuses its own ledger entry only
-			if e.coverage.Exclude(coverage.OfGap(g)); !g.OfLog() {
+		if g.Open() && !coverage.IsChange(g) { // that excuses its own ledger entry only
+			if e.coverage.Exclude(coverage.OfGap(g)); coverage.IsOfArchive(g) {
 				e.archiveCoverage.Exclude(coverage.OfGap(g))
 			}
 		}
@@ -97,9 +100,14 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		inLedger, _ := c.entry(entry.Revision)
 		source, span := coverage.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
+		// A gap in the archive does not explain why the projector has no name. Removed rows fail the verification by themselves.
+		if entry.By == "" && !needed && uncovered.Cause != coverage.RemovedRows {
+			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At})
+			explained = explained && isExcused
+		}
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
 		switch {
-		case slices.ContainsFunc(c.options.Record.Gaps, func(g gap.Gap) bool { return g.Source == source && !g.AcceptedAt.IsZero() }):
+		case coverage.IsAccepted(c.options.Record.Gaps, source):
 			c.doubt(ReasonAcceptedGap)
 		case explained:
 			c.doubt(reasons[uncovered.Cause])

@@ -47,7 +47,7 @@ func (r *Report) addProof(p proof) {
 	r.Log.Doubts = slices.DeleteFunc(r.Log.Doubts, func(d archive.Doubt) bool { return d.Reason == archive.ReasonPending && p.isLater(d.First) })
 	for _, hole := range p.holes {
 		r.Log.Doubts = append(r.Log.Doubts, archive.Doubt{Reason: archive.ReasonNoProbe, Message: coverage.OfGap(hole).Detail, First: hole.From, Last: hole.Until})
-		if !coverage.IsOngoing(hole) {
+		if coverage.KindOf(hole).CanBeAccepted {
 			r.addLosses([]gap.Gap{hole})
 		}
 	}
@@ -98,7 +98,7 @@ func (c *comparison) dropLaterEvents() {
 // differsOnlyLater reports whether an account has changed since the end of the check, and the archive confirms what its
 // history says about the time before.
 func (c *comparison) differsOnlyLater() bool {
-	if !c.options.proof.isLater(c.lastChange()) {
+	if !c.options.proof.isLater(c.lastChange()) || coverage.IsPostdated(c.ledger.Newest().At, c.options.Now) {
 		return false
 	}
 	different := c.rebuild(c.events, c.options.oldest)

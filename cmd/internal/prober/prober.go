@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/attribution"
 )
 
 const (
@@ -36,10 +37,15 @@ type Prober struct {
 	Log       *slog.Logger
 	// Addresses are the host:port of each kube-apiserver. If there are none, those of the kubernetes Service are used.
 	Addresses []string
+	// Stream, if set, is searched for the probes that the archiver has not confirmed. Own are the senders whose probes count.
+	Stream Stream
+	Own    attribution.Identities
 
 	last    coverage.Probing          // which the ConfigMap may lack after a failed update
 	clients map[string]rest.Interface // by address; the empty one is Config's
 	lookups map[string]int            // by address, how often its node was looked up
+
+	streamed streamedProbes
 }
 
 func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew bool) error {
@@ -58,6 +64,7 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 		}
 		return nil
 	}
+	p.noteStreamed(ctx, state, now)
 	if state.Sent > 0 && now.Sub(state.SentAt).Abs() < state.Interval-early {
 		return nil
 	}
@@ -66,7 +73,13 @@ func (p *Prober) Advance(ctx context.Context, state *coverage.Probing, isNew boo
 
 // sendRound probes each address that responds. The round ends with Config's server, which is the likeliest to.
 func (p *Prober) sendRound(ctx context.Context, state *coverage.Probing, addresses []string, now time.Time) (err error) {
-	state.BeginRound(p.withNodes(ctx, state, addresses))
+	servers := p.withNodes(ctx, state, addresses)
+	if len(p.Addresses) == 0 && len(addresses) == 1 { // it is the one behind the Service
+		state.BeginRoundOfOne(servers[0])
+		addresses = nil
+	} else {
+		state.BeginRound(servers)
+	}
 	before, failing := state.Sent, state.UnansweredSince
 	state.UnansweredSince = map[string]time.Time{}
 	for _, address := range append(slices.Clone(addresses), "") {
@@ -163,11 +176,8 @@ func (p *Prober) Finish(ctx context.Context, state *coverage.Probing) error {
 	if err != nil {
 		return err
 	}
-	reserveAfterPause(state, now)
+	reserveAfterPause(state, addresses, now)
 	p.sendOwed(ctx, state, addresses)
-	if len(p.Addresses) == 0 && len(addresses) == 1 { // it is the one behind the Service
-		addresses = nil
-	}
 	return p.sendRound(ctx, state, addresses, now)
 }
 

@@ -3,6 +3,7 @@ package who
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func (s *Search) requireDirectWrite(ctx context.Context, a *audit.Account) error
 	}
 	newest := a.Entries[0]
 	span := coverage.Span{
-		Cause: coverage.MissingChange, From: newest.At, Remedy: "Run mintlog doctor, and mint a new password.",
+		Cause: coverage.MissingChange, From: newest.At, IsSelfReported: true, Remedy: "Run mintlog doctor, and mint a new password.",
 		Detail: fmt.Sprintf("the password of %s/%s was not set by mintlog, and the archive lacks that write", a.Namespace, a.Name),
 	}
 	if _, hasOtherCause := s.coverage.Explain(newest.At, s.Now); hasOtherCause {
@@ -145,6 +146,9 @@ func (s *Search) report(c coverage.Coverage) {
 }
 
 func (s *Search) enforceStrict(c coverage.Coverage) error {
+	if s.Strict && s.hasContradiction {
+		return errors.New("--strict: a row contradicts the ledger")
+	}
 	fails := func(span coverage.Span) bool { return !s.AllowAccepted || span.Cause != coverage.AcceptedGap }
 	return cli.Unless(!s.Strict || !slices.ContainsFunc(c.Missing, fails), "--strict: a part of the time range is not covered")
 }

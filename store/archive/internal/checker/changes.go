@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mintlog/mintlog/internal/change"
+	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/store/archive/internal/format"
 	"github.com/mintlog/mintlog/store/archive/internal/search"
 	"github.com/mintlog/mintlog/store/archive/internal/timing"
@@ -69,7 +70,7 @@ func newChangeChecker(ctx context.Context, a *search.Archive, c *checker) (*chan
 	}
 	cc := &changeChecker{checker: c, comparison: change.NewComparison(a.Cluster())}
 	cc.loadUntil = changeRowLoader(ctx, a, slices.SortedFunc(maps.Keys(rows), time.Time.Compare), cc.comparison)
-	o := attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: change.SignedGaps(c.Gaps), Wanted: cc.comparison.Wants}
+	o := attribution.JoinOptions{Now: c.Now, Deadline: c.Deadline, Gaps: coverage.Unsigned(c.Gaps), Wanted: cc.comparison.Wants}
 	cc.join, cc.flush = change.Query{}.Joiner(o, func(joined *attribution.Change) error {
 		if !cutOff || !format.DependsOnDayBefore(joined, oldest) {
 			cc.comparison.AddChange(joined)
@@ -135,6 +136,11 @@ func (c *changeChecker) endWindow() error {
 	return nil
 }
 
+// mostCopies is how often the archiver may have stored one change row, by repeating an insert whose response was lost.
+const mostCopies = 5
+
+var doubtCopies = Doubt{Reason: ReasonChangeRows, Message: "change rows were copied, which can push older changes off the dashboards: find out who inserted them"}
+
 // A settledRow is a stored row that no further event can affect.
 type settledRow struct {
 	*change.Stored
@@ -149,6 +155,9 @@ func (c *changeChecker) settle(after time.Time) {
 	stored, missing := c.comparison.Stored, c.comparison.Missing
 	for id := range stored {
 		_, replaced := missing[id]
+		if copies := change.MostCopies(stored[id]); copies > mostCopies && stored[id][0].Time.After(after) {
+			c.doubt(doubtCopies, stored[id][0].Time, copies)
+		}
 		stored[id] = slices.DeleteFunc(stored[id], func(s *change.Stored) bool {
 			if !s.Time.After(after) {
 				return false
@@ -196,7 +205,7 @@ func (c *changeChecker) finish() error {
 	}
 	// Lost raw rows leave other changes than the archiver saw. A restore of VictoriaLogs also loses the change rows of the
 	// events shortly before.
-	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), gap.Gap.OfLog)
+	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), func(g gap.Gap) bool { return !coverage.IsOfArchive(g) })
 	lossy, lead := len(losses) > 0, max(c.Deadline, attribution.DefaultDeadline)+format.ArrivalTime
 	for key := range c.differences {
 		lossy = lossy || !key.changeRows
