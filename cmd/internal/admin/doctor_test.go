@@ -35,7 +35,7 @@ func TestADoctorWithoutAClusterEndsWithEveryCheckAndAnError(t *testing.T) {
 	}
 	require.NoError(t, json.Unmarshal(out.Bytes(), &printed))
 	assert.Equal(t, doctor.Fail, printed.Verdict)
-	require.Len(t, printed.Checks, 18)
+	require.Len(t, printed.Checks, 19)
 	for _, check := range printed.Checks {
 		assert.NotEqual(t, doctor.OK, check.Verdict, check.Check)
 		assert.NotEmpty(t, check.Findings, check.Check)

@@ -20,6 +20,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
+	"github.com/mintlog/mintlog/test/framework/output"
 )
 
 var night = time.Date(2026, 3, 1, 13, 10, 0, 0, time.UTC)
@@ -87,7 +88,7 @@ func TestProgressIsOnlyForSlowQueries(t *testing.T) {
 	for name, answer := range map[string]func(*Search, context.Context, change.Query) error{"changes": (*Search).Answer, "a Secret": (*Search).answerSecret} {
 		for _, takes := range []time.Duration{time.Second, 5 * time.Second} {
 			synctest.Test(t, func(t *testing.T) {
-				var progress bytes.Buffer
+				var progress output.Buffer
 				s := &Search{Options: &Options{Output: "json", Strict: true}, Source: slowSource{queryTakes: takes}, Out: io.Discard, Progress: &progress, Now: night}
 				require.NoError(t, answer(s, t.Context(), change.Query{}))
 				assert.Equal(t, takes > time.Second, strings.Contains(progress.String(), "querying"), "%s, %s", name, takes)
