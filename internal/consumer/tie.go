@@ -90,6 +90,9 @@ func (s *scan) hasRivalPassword(f field, p partner) bool {
 		if other.literal { // a file that has this password rarely takes it from a variable too
 			return other.key == f.key && p.kind == unresolvedPartner && !s.mentionsDatabase(f.group)
 		}
+		if other.key == f.key { // its name ends in "password", as in dsn-without-password
+			return false
+		}
 		service := serviceOf(other.key)
 		isOtherKey := other.value == foreign && other.syntax == wholeValue && !other.token
 		return isOtherKey && service == serviceOf(f.key) && !s.mentionsDatabase(service)

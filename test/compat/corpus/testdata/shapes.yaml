@@ -485,6 +485,9 @@
   keys:
     DSN: host=db user=<U> dbname=orders
     DB_PASSWORD: <P>
+- name: key-named-without-password
+  keys:
+    libpq-without-password: host=db user=<U> sslmode=require
 - name: uri-with-variable-from-the-pod
   keys:
     URL: postgresql://<U>:${SHOP_PASSWORD}@db/orders
