@@ -43,13 +43,17 @@ test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database 
 
 # The race detector allocates, so the tests that count allocations run only in "make test". It also makes tests several times
 # slower, so most of mint and cmd runs only the short ones.
-RACE := CGO_ENABLED=1 MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory
-RACE_WITH_SERVERS := ./mint/controller ./store/... ./ingest/... ./projector/... ./mint/credential ./mint/informers ./mint/kms
+RACE := CGO_ENABLED=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory
+RACE_IN_FULL := ./store/... ./ingest/... ./projector/... ./mint/credential ./mint/informers
 # These start no goroutine, and their generated tests would take minutes.
 RACE_OMITTED := ./cmd/internal/audit/exposure ./cmd/internal/plugin/adopt ./cmd/mintlog-audit ./mint/format
+RACE_SHORT = $(filter-out $(shell go list $(RACE_IN_FULL) $(RACE_OMITTED) ./mint/controller ./mint/kms),$(shell go list ./cmd/... ./mint/...))
+# mint/controller runs the tests of "make test". mint/kms has none there, and needs the garbage collector.
 test-race: tools ## run the race detector on store, ingest, projector, mint and cmd (needs gcc)
-	$(RACE) $(RACE_WITH_SERVERS)
-	$(RACE) -short $(filter-out $(shell go list $(RACE_WITH_SERVERS) $(RACE_OMITTED)),$(shell go list ./cmd/... ./mint/...))
+	MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) $(RACE_IN_FULL)
+	MINTLOG_SUITE=main MINTLOG_DEFERRED=/dev/null MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) ./mint/controller
+	MINTLOG_SUITE=all $(RACE) ./mint/kms
+	$(RACE) -short $(RACE_SHORT)
 
 test-cluster: ## test the chart in real pods; TEST=NAME runs one test (needs root)
 	@./test/tools/cluster.sh run '$(TEST)' $(ARGS)
