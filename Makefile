@@ -48,10 +48,10 @@ RACE_IN_FULL := ./store/... ./ingest/... ./projector/... ./mint/credential ./min
 # These start no goroutine, and their generated tests would take minutes.
 RACE_OMITTED := ./cmd/internal/audit/exposure ./cmd/internal/plugin/adopt ./cmd/mintlog-audit ./mint/format
 RACE_SHORT = $(filter-out $(shell go list $(RACE_IN_FULL) $(RACE_OMITTED) ./mint/controller ./mint/kms),$(shell go list ./cmd/... ./mint/...))
-# mint/controller runs the tests of "make test". mint/kms has none there, and needs the garbage collector.
+# mint/controller runs the tests of "make test", beside the others because it mostly waits. mint/kms has none there, and needs the garbage collector.
 test-race: tools ## run the race detector on store, ingest, projector, mint and cmd (needs gcc)
-	MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) $(RACE_IN_FULL)
-	MINTLOG_SUITE=main MINTLOG_DEFERRED=/dev/null MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) ./mint/controller
+	MINTLOG_SUITE=main MINTLOG_DEFERRED=/dev/null MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) ./mint/controller & \
+		MINTLOG_SUITE=all MINTLOG_NO_CONTROLLER_MANAGER=1 $(RACE) $(RACE_IN_FULL); status=$$?; wait $$! && exit $$status
 	MINTLOG_SUITE=all $(RACE) ./mint/kms
 	$(RACE) -short $(RACE_SHORT)
 
