@@ -80,13 +80,16 @@ func (h *house) verifyReport(ctx context.Context) (*verification, error) {
 	return &v, failed
 }
 
-// accusedHistories returns the accounts for which verify fails.
+// accusedHistories returns the accounts without a planted bypass for which verify fails.
 func (v *verification) accusedHistories() (accusations []string) {
 	for _, different := range v.Histories {
-		accusations = append(accusations, fmt.Sprintf("a history differs: %+v", different))
+		if !isPlanted(different.Credential) {
+			accusations = append(accusations, fmt.Sprintf("a history differs: %+v", different))
+		}
 	}
 	for _, u := range v.Unverified {
-		if u.Fatal || u.Reason == verify.ReasonBrokenLedger {
+		isAccused := u.Fatal || u.Reason == verify.ReasonBrokenLedger
+		if isAccused && !isPlanted(u.Credential) {
 			accusations = append(accusations, fmt.Sprintf("%s is unverified (%s): %s", u.Credential, u.Reason, u.Message))
 		}
 	}

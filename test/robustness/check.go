@@ -17,11 +17,12 @@ import (
 
 // A Verdict is what is found when a run is held against what mintlog promises.
 type Verdict struct {
-	Wrong   []string // and can never become right
-	Missing []string // has to come
-	Pending int      // operations of which the log may have no more to say, or may yet
-	Checked int      // operations
-	Who     whoCount
+	Wrong    []string // and can never become right
+	Missing  []string // has to come
+	Pending  int      // operations of which the log may have no more to say, or may yet
+	Checked  int      // operations
+	Who      whoCount
+	Bypasses bypassCount
 }
 
 func (v *Verdict) wrong(format string, values ...any) {
@@ -219,6 +220,8 @@ func (c *check) view() {
 			c.Pending++
 		case o.By == "" && len(marks) == 0:
 			c.missing("%s: it has no name and no warning", c.of(entry))
+		case o.By == "" && !slices.Contains(marks, string(history.FindingGap)) && c.lossIsDetectable(askers):
+			c.missing("%s: it is accused with %v, and it was %s", c.of(entry), marks, names(askers))
 		}
 	}
 	for _, f := range c.View.Status.Findings {
@@ -281,6 +284,13 @@ const unread = 75 * time.Second
 // logged reports whether the ends of all these requests stand in the audit logs for certain.
 func (c *check) logged(askers []Answer) bool {
 	return len(askers) > 0 && !slices.ContainsFunc(askers, func(a Answer) bool { return c.record.lost(a.Server, a) })
+}
+
+// lossIsDetectable reports whether the requests were lost only to an audit policy that has dropped probes too. Probes miss what
+// kube-apiserver drops between them, and what is lost with the stream.
+func (c *check) lossIsDetectable(askers []Answer) bool {
+	others := Record{Faults: slices.DeleteFunc(slices.Clone(c.record.Faults), func(f Suffered) bool { return f.Kind == changePolicy })}
+	return len(askers) > 0 && !slices.ContainsFunc(askers, func(a Answer) bool { return others.lost(a.Server, a) })
 }
 
 // lost reports whether mintlog may never get what a kube-apiserver did for a request.

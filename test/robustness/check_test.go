@@ -185,6 +185,17 @@ func TestWhatAKillKeptOutOfTheLogHasAWarning(t *testing.T) {
 	assert.Contains(t, strings.Join(Check(*r).Missing, "\n"), "no name and no warning")
 }
 
+func TestHonestChangeThatIsAccused(t *testing.T) {
+	r := settled(t, byJane, byRoot)
+	view, lost := &r.Accounts[0].View.Status, r.Answers[1]
+	view.History[0].By, view.History[0].Attribution = "", v1alpha1.AttributionUnattributed
+	view.Findings = []v1alpha1.Finding{{Type: "Unattributed", Revision: 3}}
+	r.Faults = []Suffered{{Fault: Fault{Kind: changePolicy, Of: apiserver(0)}, Began: lost.Began, Ended: lost.Ended, Unlogged: span{from: lost.Began}}}
+	assert.Contains(t, strings.Join(Check(*r).Missing, "\n"), "it is accused")
+	view.Findings = append(view.Findings, v1alpha1.Finding{Type: "Gap", Revision: 3})
+	assert.Empty(t, Check(*r).Missing)
+}
+
 func TestPanelThatNamesTheWrongCallerIsFound(t *testing.T) {
 	r := settled(t, byJane, asJane)
 	r.Accounts[0].Panel[1] = r.Accounts[0].Panel[0]

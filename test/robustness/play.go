@@ -31,10 +31,18 @@ func (h *house) play(ctx context.Context, name string, s Schedule) (*Record, err
 	if err != nil {
 		return nil, fmt.Errorf("laying an application: %w", err)
 	}
-	r := &Record{Began: time.Now(), Answers: make([]Answer, len(s.Requests)), Accounts: make([]Account, s.Accounts)}
+	planted, err := h.prepareBypasses(ctx, name, s.Bypasses)
+	if err != nil {
+		return nil, fmt.Errorf("preparing the bypasses: %w", err)
+	}
+	r := &Record{Planted: planted, Answers: make([]Answer, len(s.Requests)), Accounts: make([]Account, s.Accounts)}
 	for i := range r.Accounts {
 		r.Accounts[i].Credential = credentials[i]
 	}
+	if err := h.plantPhase(ctx, r, beforeFaults); err != nil {
+		return nil, err
+	}
+	r.Began = time.Now()
 	var all sync.WaitGroup
 	for i, request := range s.Requests {
 		all.Go(func() {
@@ -50,7 +58,9 @@ func (h *house) play(ctx context.Context, name string, s Schedule) (*Record, err
 			failures[i] = h.suffer(ctx, &suffered[i])
 		})
 	}
+	notPlanted := h.plantPhase(ctx, r, duringFaults)
 	all.Wait()
+	failures = append(failures, notPlanted, h.plantPhase(ctx, r, afterFaults))
 	for _, f := range suffered {
 		r.Answers, r.Violations = append(r.Answers, f.Answers...), append(r.Violations, f.Violations...)
 	}

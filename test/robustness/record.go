@@ -17,6 +17,7 @@ type Record struct {
 	Answers  []Answer
 	Faults   []Suffered // of this run, and of others since it began
 	Accounts []Account
+	Planted  []Planted
 	// Violations were seen by this run's faults while they were in progress.
 	Violations []string
 }

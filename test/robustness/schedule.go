@@ -21,6 +21,7 @@ type Schedule struct {
 	Accounts int
 	Requests []Request // in the order of their times
 	Faults   []Fault   // the same; those of one process wait for each other
+	Bypasses []Bypass
 }
 
 // A Request is made whatever became of those before it.
@@ -115,6 +116,7 @@ func draw(seed uint64, length time.Duration) Schedule {
 	for at := d.upTo(betweenFaults); at < length; at += d.upTo(2 * betweenFaults) {
 		d.fault(at)
 	}
+	d.bypasses(length)
 	return d.Schedule
 }
 
@@ -184,6 +186,20 @@ func (d *drawer) fault(at time.Duration) {
 		return
 	}
 	d.Faults = append(d.Faults, f)
+}
+
+// bypasses adds one for each phase. The second falls into one of the run's faults, if it has any.
+func (d *drawer) bypasses(length time.Duration) {
+	at := d.upTo(length)
+	if len(d.Faults) > 0 {
+		f := pick(d.Rand, d.Faults)
+		at = f.At + f.For/2
+	}
+	d.Bypasses = []Bypass{
+		{Kind: pick(d.Rand, bypassKinds), Phase: beforeFaults},
+		{Kind: pick(d.Rand, bypassKinds), Phase: duringFaults, At: at},
+		{Kind: pick(d.Rand, bypassKinds), Phase: afterFaults},
+	}
 }
 
 // flood asks for much at once and waits for nothing.

@@ -69,7 +69,9 @@ func (h *house) settle(ctx context.Context, r *Record, patience time.Duration) V
 		}
 		return Check(*r), nil
 	}
-	return awaitVerdict(ctx, end, look, func(v *Verdict) { h.askWho(ctx, r, v) })
+	verdict := awaitVerdict(ctx, end, look, func(v *Verdict) { h.askWho(ctx, r, v) })
+	h.checkBypasses(ctx, r, end.Add(time.Minute), &verdict) // an entry is pending for two minutes, and a gap's finding outlasts it
+	return verdict
 }
 
 // awaitVerdict repeats look until the verdict is clean, wrong or overdue. Every such verdict includes askWho's.

@@ -17,6 +17,7 @@ type table struct {
 	begun, runs          int
 	requests, operations int
 	audits               int
+	bypasses             bypassCount
 	who, whoPast         whoCount                  // of the runs' changes, and of the backdated ones at the last audit
 	faults               map[string]map[string]int // by kind, and what had them
 	passwords            []string
@@ -42,6 +43,8 @@ func (t *table) add(s Schedule, r *Record, v Verdict) {
 	t.requests += len(r.Answers)
 	t.operations += v.Checked
 	t.who.add(v.Who)
+	t.bypasses.Reported += v.Bypasses.Reported
+	t.bypasses.InLoss += v.Bypasses.InLoss
 	t.passwords = append(t.passwords, r.passwords()...)
 	for _, f := range s.Faults {
 		if t.faults[f.Kind] == nil {
@@ -105,6 +108,7 @@ func (t *table) String() string {
 	line("of these, listed by who from the history", t.who.FromHistory)
 	line("of these, only in a span that who reports as not covered", t.who.NotCovered)
 	line("backdated changes listed by who; in a span not covered", fmt.Sprint(t.whoPast.FromArchive, "; ", t.whoPast.NotCovered))
+	line("planted bypasses reported; excused in a real loss", fmt.Sprint(t.bypasses.Reported, "; ", t.bypasses.InLoss))
 	line("runs of verify", t.audits)
 	line("passwords searched for in all files", len(t.passwords))
 	for _, kind := range slices.Sorted(maps.Keys(t.faults)) {
