@@ -94,6 +94,19 @@ func TestExcuseFollowsTheProjectorsPath(t *testing.T) {
 	}
 }
 
+func TestRecordedGapsBesideStreamedProbes(t *testing.T) {
+	began := march(20, 0)
+	at := func(minutes int) time.Time { return began.Add(time.Duration(minutes) * time.Minute) }
+	p := Probing{Series: began.Unix(), RequiredFrom: began, CopiedFrom: began}
+	p.Periods = []Run{{Series: p.Series, First: 1, Last: 10, From: began, Until: at(10)}}
+	p.Streamed = []Run{{Series: p.Series, First: 21, Last: 60, From: at(20), Until: at(60)}}
+	ofTheLog := gap.Gap{Source: "file:audit.log", From: at(30), Until: at(31)}
+	beforeTheCopy := gap.Gap{Source: probeSource, From: at(-20), Until: at(-10), AcceptedAt: began}
+	replayed := gap.Gap{Source: probeSource, From: at(10), Until: at(20), ClosedAt: at(40)}
+	hiding := Assess([]gap.Gap{ofTheLog, beforeTheCopy, replayed}, p, at(60)).HidingNames
+	assert.ElementsMatch(t, []gap.Gap{ofTheLog, beforeTheCopy}, hiding)
+}
+
 func TestUnconfirmedProbes(t *testing.T) {
 	began := march(20, 0)
 	first := Run{Series: began.Unix(), First: 1, Last: 10, From: began, Until: began.Add(5 * time.Minute)}

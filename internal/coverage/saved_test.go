@@ -142,6 +142,31 @@ func TestSavedLog(t *testing.T) {
 		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
 	})
 
+	t.Run("must have the ends of a hole that 0.7.0 described, and all of an outdated one", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		for range 4 {
+			c.round(nodes, "cp-1", "cp-1")
+		}
+		c.round(nodes, "cp-0")
+		hole := c.WithHoles(nil, c.now.Add(time.Minute))[0]
+		c.Lost[0].Last--
+		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved("cp-1")))
+		assert.Empty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
+		c.Lost[0].Last, c.Lost[0].Missing = c.Lost[0].Last+1, nil
+		c.logs["cp-1"] = slices.DeleteFunc(c.logs["cp-1"], func(s SavedProbe) bool { return s.Number == c.Lost[0].Last })
+		assert.NotEmpty(t, c.WhyNotFilled(hole, c.saved(nodes...)))
+	})
+
+	t.Run("needs no probe of a round in which its node was not listed", func(t *testing.T) {
+		c, all := newControlPlane(), []string{"cp-0", "cp-1", "cp-2"}
+		for _, listed := range [][]string{all, all, nodes, nodes, all, all} {
+			c.round(listed, "cp-1")
+		}
+		damaged := gap.Gap{Source: "file:audit.log", Node: "cp-2", From: began.Add(20 * time.Second), Until: began.Add(130 * time.Second)}
+		assert.Empty(t, c.WhyNotFilled(damaged, c.saved("cp-0", "cp-2")))
+	})
+
 	t.Run("is ours only by its probes", func(t *testing.T) {
 		log, later := several.saved("cp-1"), several.now.Unix()
 		assert.Empty(t, WhyNotOurs(log, several.Probing))

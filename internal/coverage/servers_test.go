@@ -93,6 +93,25 @@ func TestNodeOfALostLog(t *testing.T) {
 		c.NoteArrivals(c.arrived)
 		assert.Empty(t, c.Lost)
 	})
+	t.Run("is noted once for a hole with many fragments", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		for range 5 {
+			c.round(nodes, "cp-0", "cp-1")
+		}
+		assert.Len(t, c.Lost, 1)
+	})
+	t.Run("follows from the roster that begins with its probe", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		c.round([]string{"cp-2", "cp-0"}, "cp-0", "cp-2")
+		assert.Equal(t, []string{"cp-2"}, c.Lost[0].Nodes)
+	})
+	t.Run("is not taken from another counter", func(t *testing.T) {
+		c := newControlPlane()
+		c.round(nodes, "cp-0")
+		assert.Zero(t, c.lostAfter(c.Periods[0], []Run{{Series: c.Series + 1, First: 5, Last: 5}}).Count)
+	})
 	t.Run("is not guessed if no probe got through", func(t *testing.T) {
 		c := newControlPlane()
 		c.round(nodes, "cp-0")
