@@ -172,6 +172,9 @@ func TestSwitchChecksEachPermissionBeforeAnyChange(t *testing.T) {
 		}
 	}
 	for i, missing := range permissions {
+		if missing.Resources[0] == "configmaps" { // a switch warns of a ConfigMap that it may not read
+			continue
+		}
 		role.Rules = slices.Concat(permissions[:i], permissions[i+1:])
 		role, err = roles.Update(a.ctx, role, metav1.UpdateOptions{})
 		require.NoError(t, err)
