@@ -158,6 +158,26 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestDescribe(t *testing.T) {
+	const unseen = "Not visible: a client that did not connect meanwhile."
+	l := newTimeline().see(11, "1@old-pod", "").endRollout().see(59, "", "2@new-pod")
+	t.Run("before the quiet period has passed", func(t *testing.T) {
+		assert.Equal(t, []string{unseen}, l.Describe(l.now, strict))
+	})
+	t.Run("once it has", func(t *testing.T) {
+		l.see(1, "", "2@new-pod")
+		const seen = "Watched the connections for 70s (71 samples): blue had none in the last 60s, and green is in use."
+		assert.Equal(t, []string{seen, unseen}, l.Describe(l.now, strict))
+	})
+}
+
+func TestHasLastingConnection(t *testing.T) {
+	l := newTimeline()
+	assert.False(t, l.see(1, "1@vm", "").HasLastingConnection(), "in one sample")
+	assert.True(t, l.see(1, "1@vm", "").HasLastingConnection(), "in two samples")
+	assert.False(t, l.see(1, "2@vm", "").HasLastingConnection(), "replaced by another")
+}
+
 func TestMemory(t *testing.T) {
 	t.Run("clients cannot make it large", func(t *testing.T) {
 		l := newTimeline().endRollout().see(5, "", "")
