@@ -206,6 +206,11 @@ func describeConnections(clients []string) string {
 // reportSessions says what the database shows of a login whose password is about to end, and stops watching it.
 func (s *switcher) reportSessions(ctx context.Context, seen *observation, i int) {
 	login := &seen.Logins[i]
+	if login.Sessions == nil && keyOf(login.Password) == keyOf(seen.Target.Previous) {
+		for _, straggler := range seen.Target.Usage.Stragglers { // an earlier run has watched
+			s.warnOfStraggler(straggler.Client, login.Credential)
+		}
+	}
 	if !s.can.Sessions {
 		return
 	}
@@ -245,7 +250,11 @@ func (s *switcher) reportEvidence(seen *observation, i int) {
 			s.report("%s", sentence)
 		}
 		for _, forgotten := range log.Judge(time.Now(), policy).Forgotten {
-			s.warn(fmt.Sprintf("a client at %s used %s after the rollout, and was not seen to move", forgotten, policy.Old))
+			s.warnOfStraggler(forgotten, policy.Old)
 		}
 	})
+}
+
+func (s *switcher) warnOfStraggler(straggler switching.Client, credential string) {
+	s.warn(fmt.Sprintf("a client at %s used %s after the rollout, and was not seen to move", straggler, credential))
 }

@@ -224,6 +224,11 @@ func TestEvidenceOfUse(t *testing.T) {
 			time.Sleep(24 * time.Hour)
 			return n.runStrictly(e)
 		},
+		"a run without --strict warns of it": func(n *namespace, e *scriptedEngine) error {
+			err := n.runStrictly(e, notStrict)
+			assert.Contains(n.t, n.output, "Warning: a client at vm used orders.green after the rollout")
+			return err
+		},
 		"a person confirms": func(n *namespace, e *scriptedEngine) error { return n.runStrictly(e, greenIsIdle) },
 	} {
 		inNewNamespace(t, "a straggler holds the login until "+name, func(t *testing.T, n *namespace) {

@@ -158,8 +158,26 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestAdviceAboutAStraggler(t *testing.T) {
+	for name, c := range map[string]struct {
+		old, new string
+		canMove  bool
+	}{
+		"with an address":                  {"3@vm", "2@pod", true},
+		"without an address":               {"3@", "2@pod", false},
+		"at the address of a moved client": {"3@nat", "2@nat", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newTimeline().endRollout().see(5, "", c.new).see(1, c.old, c.new).see(60, "", c.new)
+			advice := l.Judge(l.now, strict).Awaited
+			assert.Contains(t, advice, "--idle blue")
+			assert.Equal(t, c.canMove, strings.Contains(advice, "uses green"), advice)
+		})
+	}
+}
+
 func TestDescribe(t *testing.T) {
-	const unseen = "Not visible: a client that did not connect meanwhile."
+	const unseen = "Not visible: a client that did not connect meanwhile, or only between two samples."
 	l := newTimeline().see(11, "1@old-pod", "").endRollout().see(59, "", "2@new-pod")
 	t.Run("before the quiet period has passed", func(t *testing.T) {
 		assert.Equal(t, []string{unseen}, l.Describe(l.now, strict))

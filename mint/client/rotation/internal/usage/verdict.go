@@ -59,8 +59,8 @@ func (l *Log) Judge(now time.Time, p Policy) (v Verdict) {
 	confirmation := "if it has no clients left, run the command once with --idle " + p.Old
 	switch {
 	case holder != nil:
-		v.Awaited = fmt.Sprintf("%s is kept for a client at %s, which used it after the rollout, until that client uses %s or stays away for a day; %s",
-			p.Old, holder.Client, p.New, confirmation)
+		v.Awaited = fmt.Sprintf("%s is kept for a client at %s, which used it after the rollout, until that client %s; %s",
+			p.Old, holder.Client, holder.release(p.New), confirmation)
 	case !p.Strict && !l.memory.OldInUse:
 	case l.quietFor(now) < p.QuietPeriod:
 		v.Awaited = fmt.Sprintf("%s must have no connection for %s", p.Old, duration.HumanDuration(p.QuietPeriod))
@@ -68,6 +68,14 @@ func (l *Log) Judge(now time.Time, p Policy) (v Verdict) {
 		v.Awaited = fmt.Sprintf("%s was in use, and no client has used %s yet; %s", p.Old, p.New, confirmation)
 	}
 	return v
+}
+
+// release says what a straggler must do to release the old login.
+func (s Straggler) release(newLogin string) string {
+	if s.Address == "" || s.Shared {
+		return "stays away for a day, because it cannot be recognized on " + newLogin
+	}
+	return "uses " + newLogin + " or stays away for a day"
 }
 
 // quietFor returns for how long uninterrupted samples have shown no connection of the old login since the rollout.
@@ -91,6 +99,6 @@ func (l *Log) Describe(now time.Time, p Policy) (sentences []string) {
 		}
 		sentences = append(sentences, text+".")
 	}
-	unseen := slices.Concat([]string{"a client that did not connect meanwhile"}, l.unseen)
+	unseen := slices.Concat([]string{"a client that did not connect meanwhile, or only between two samples"}, l.unseen)
 	return append(sentences, "Not visible: "+strings.Join(unseen, "; ")+".")
 }
