@@ -57,12 +57,12 @@ func (p Probe) Run(received time.Time) Run {
 	return r
 }
 
-// maxClockLead is how far a probe's time can lie beyond its arrival in the stream.
-const maxClockLead = time.Minute
+// MaxClockLead is how far a probe's time can lie beyond its arrival in the stream.
+const MaxClockLead = time.Minute
 
 // Arrival is Run for a probe that the stream stored at a time.
 func (p Probe) Arrival(received, stored time.Time) Run {
-	return p.Run(earlier(received, stored.Add(maxClockLead)).UTC().Truncate(time.Microsecond))
+	return p.Run(earlier(received, stored.Add(MaxClockLead)).UTC().Truncate(time.Microsecond))
 }
 
 // Probing is the state of the sender, as the mintlog-seals ConfigMap stores it.

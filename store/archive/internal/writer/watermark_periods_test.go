@@ -67,7 +67,7 @@ func TestWatermarkGaugeStopsWithOneSilentServer(t *testing.T) {
 func TestProbeFromAFastClockCoversNothingAhead(t *testing.T) {
 	p, _ := startProbed(t)
 	p.Deliver(p.Probe(1), auditlog.At(p.Probe(2), p.At(2).Add(2*time.Hour)))
-	assert.WithinDuration(t, time.Now(), p.Watermarks().End(), maxClockLead)
+	assert.WithinDuration(t, time.Now(), p.Watermarks().End(), coverage.MaxClockLead)
 	p.Deliver(p.Probe(3))
 	p.Deliver(p.Probe(103), p.Probe(104))
 	known := coverage.Archive{Now: time.Now(), Installed: p.Began, Retention: 30 * timing.Day, Watermarks: p.Watermarks(), Patience: 2 * time.Minute}
