@@ -102,7 +102,7 @@ func (h *house) plantPhase(ctx context.Context, r *Record, phase string) error {
 					p.Began = time.Now()
 				}
 				if err := h.persist(ctx, func(ctx context.Context) error { return h.plant(ctx, p) }); err != nil {
-					failures[i] = fmt.Errorf("planting a %s: %w", p.Kind, err)
+					failures[i] = fmt.Errorf("planting the %s: %w", p.Kind, err)
 				}
 				p.Ended = time.Now()
 			})

@@ -136,7 +136,7 @@ func (h *house) checkBypasses(ctx context.Context, r *Record, end time.Time, v *
 				break
 			}
 			if time.Now().After(end) {
-				v.wrong("%s: a %s was planted at %s, %s the faults, and %s", p.Credential, p.Kind, p.Began.UTC().Format(time.RFC3339), p.Phase, err)
+				v.wrong("%s: the %s was planted at %s, %s the faults, and %s", p.Credential, p.Kind, p.Began.UTC().Format(time.RFC3339), p.Phase, err)
 				break
 			}
 			pause(ctx, 10*time.Second)

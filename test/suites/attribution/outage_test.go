@@ -111,7 +111,7 @@ func TestOutage(t *testing.T) {
 	t.Run("is not closed by another node's log, or a part of its own", func(t *testing.T) {
 		firstHalf := saved[:bytes.LastIndexByte(saved[:len(saved)/2], '\n')+1]
 		for _, log := range []string{c.AuditLog(0), save(t, firstHalf)} {
-			out, err := replay(log)
+			out, err := mintlog("replay", "--nats="+nats, "--log="+log, "--trust-log") // the first half may precede the first probe
 			require.NoError(t, err, out)
 			assert.Regexp(t, `left open the gap of archive:probes .*: the files lack some of its probes`, out)
 		}
@@ -155,5 +155,15 @@ func TestOutage(t *testing.T) {
 		out, err = mintlog("verify")
 		assert.NoError(t, err, out)
 		assert.Contains(t, out, "Result: cannot tell")
+	})
+
+	t.Run("does not hide a name that was edited in a saved log", func(t *testing.T) {
+		out, err := replay(save(t, bytes.ReplaceAll(saved, []byte(`"username":"jane"`), []byte(`"username":"mallory"`))))
+		require.NoError(t, err, out)
+		c.awaitOutput(t, who, `mint contradicts the ledger \(unsigned\).* mallory`)
+		out, err = c.run(t, operator, who+" --strict")
+		assert.Error(t, err)
+		assert.Contains(t, out, "--strict: a row contradicts the ledger")
+		assert.NotContains(t, out, "undone by a restore")
 	})
 }
