@@ -267,6 +267,8 @@ func (s *cozystackScenario) checkAdvice(t *testing.T) {
 func (s *cozystackScenario) checkDoubts(t *testing.T) {
 	s.terminal.must(t, "export KUBECONFIG="+cluster.Kubeconfig(sandbox.ClusterAdmin, 0))
 	s.terminal.must(t, "kubectl delete credentialtemplate "+app+" -n "+sandbox.TenantBeta) // the one with the false name
+	// Without its template, verify reports the Secret. The garbage collector may not know templates yet.
+	s.terminal.must(t, "kubectl delete secret "+app+".account --ignore-not-found -n "+sandbox.TenantBeta)
 	beforeInstallation := time.Now().Add(-2 * time.Hour).UTC().Format(time.RFC3339)
 	s.terminal.must(t, fmt.Sprintf(`kubectl patch credentialtemplate %s -n %s --type json --patch '[{"op": "add", "path": "/status/history/-", "value": {"operation": "Mint", "at": %q, "by": "jane"}}]'`,
 		app, sandbox.TenantAcme, beforeInstallation))
