@@ -223,6 +223,8 @@ func TestPrivilegesOfTheNewLogin(t *testing.T) {
 		"a stronger login":     {postgresql, table + "GRANT ALL ON t TO <green>;", ""},
 		"a table of its own":   {postgresql, table + "ALTER TABLE t OWNER TO <blue>; GRANT ALL ON t TO <green>;", "ownership on public.t"},
 		"a grant":              {postgresql, table + "GRANT SELECT, DELETE ON t TO <blue>; GRANT SELECT ON t TO <green>;", "DELETE on public.t"},
+		"another database":     {postgresql, table + "GRANT SELECT ON t TO <blue>; -- elsewhere", `SELECT on public.t in the database "<db>"`},
+		"equal in another one": {postgresql, table + "GRANT SELECT ON t TO <blue>, <green>; -- elsewhere", ""},
 		"a column":             {postgresql, table + "GRANT SELECT (a) ON t TO <blue>;", "SELECT on the column public.t.a"},
 		"a sequence":           {postgresql, "CREATE SEQUENCE s; GRANT USAGE ON s TO <blue>;", "USAGE on public.s"},
 		"a schema":             {postgresql, "GRANT CREATE ON SCHEMA public TO <blue>;", "CREATE on the schema public"},
@@ -247,6 +249,9 @@ func TestPrivilegesOfTheNewLogin(t *testing.T) {
 			flags, exit := []string{"--strict"}, 2
 			if strings.HasSuffix(c.setup, "--database") {
 				flags, exit = []string{"--database=db_" + r.name}, 1
+			}
+			if strings.HasSuffix(c.setup, "elsewhere") {
+				flags = append(flags, "--database=postgres")
 			}
 			if c.message == "" {
 				assert.Contains(t, r.startSwitch(t, flags...).requireExit(t, 0).messages(), "has all privileges of")

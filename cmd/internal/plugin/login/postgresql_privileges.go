@@ -14,16 +14,18 @@ import (
 //go:embed postgresql_privileges.sql
 var postgresMissingPrivileges string
 
-// postgresOtherDatabases lists where the old login, or a role of which it is a member, owns something or has a grant.
+// postgresOtherDatabases lists where the old login, or a role of which it is a member, owns something or has a grant. It
+// takes a further condition on that role.
 const postgresOtherDatabases = `SELECT datname FROM pg_catalog.pg_database d
 WHERE datname <> pg_catalog.current_database() AND datallowconn AND NOT datistemplate
 	AND pg_catalog.has_database_privilege($1::name, oid, 'CONNECT') AND pg_catalog.has_database_privilege($2::name, oid, 'CONNECT')
 	AND EXISTS (SELECT FROM pg_catalog.pg_shdepend WHERE dbid = d.oid AND refclassid = 'pg_catalog.pg_authid'::regclass
-		AND pg_catalog.pg_has_role($1::name, refobjid, 'MEMBER'))
+		AND pg_catalog.pg_has_role($1::name, refobjid, 'MEMBER') AND %s)
 ORDER BY datname`
 
-// comparePostgresLogins asks as the next login, so that it takes no connection from the clients. Without --database it
-// compares in every database that the old login has a use for.
+// comparePostgresLogins asks as the next login, so that it takes no connection from the clients. It compares in
+// every database that the old login has a use for. With --database, a use that both logins share does not count, because the
+// server may admit them to no other database.
 func comparePostgresLogins(ctx context.Context, c *connector, old, next consumer.Login) ([]string, error) {
 	ask := func(database, query string) ([]string, error) {
 		connection, err := c.openPostgres(ctx, next, database)
@@ -34,10 +36,14 @@ func comparePostgresLogins(ctx context.Context, c *connector, old, next consumer
 		return postgresColumn(ctx, connection, query, old.Username, next.Username)
 	}
 	missing, err := ask("", postgresMissingPrivileges)
-	if err != nil || c.server.Database != "" {
-		return missing, err
+	if err != nil {
+		return nil, err
 	}
-	databases, err := ask("", postgresOtherDatabases)
+	condition := "true"
+	if c.server.Database != "" {
+		condition = "NOT pg_catalog.pg_has_role($2::name, refobjid, 'MEMBER')"
+	}
+	databases, err := ask("", fmt.Sprintf(postgresOtherDatabases, condition))
 	if err != nil {
 		return nil, err
 	}
