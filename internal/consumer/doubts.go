@@ -73,7 +73,11 @@ func (c Client) DeclaresUsername() bool {
 func (c Client) UsernameDoubts(mentions []Mention) (doubts []Doubt) {
 	for _, mention := range mentions {
 		cause := fmt.Sprintf("the container %s of %s gets the word %q from %s, and may use it as a fixed username", mention.Container, c.Name, mention.Username, mention.Describe())
-		if doubt := c.doubt(cause, mention.UsernameVariable()); !slices.Contains(doubts, doubt) {
+		doubt := c.doubt(cause, mention.UsernameVariable())
+		if mention.UsernameVariable() == "" { // an env entry replaces only a variable
+			doubt.Remedy = "remove the word there, and " + doubt.Remedy
+		}
+		if !slices.Contains(doubts, doubt) {
 			doubts = append(doubts, doubt)
 		}
 	}

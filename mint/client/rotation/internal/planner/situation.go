@@ -177,7 +177,7 @@ func (s *situation) abortObstacle() string {
 	t := &s.Target
 	switch {
 	case !s.unfinished || t.Modified || s.active == nil:
-		return "holds no unfinished switch between these credentials"
+		return "holds no unfinished switch between these credentials that has written a login"
 	case t.Rollback == nil || t.Rollback.MintID != t.Active.ID:
 		return "has no copy of the previous password"
 	case s.old == nil:
