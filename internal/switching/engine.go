@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/mintlog/mintlog/internal/consumer"
 )
@@ -50,11 +51,15 @@ type SessionQuery struct {
 	Passwords map[string]string
 	// Identify allows a brief second connection, if only that shows the addresses of the user's clients.
 	Identify bool
+	// Duration, if set, allows the engine to keep looking for that long, so that it also sees brief connections.
+	Duration time.Duration
 }
 
-// A Sample is what the engine showed at one moment.
+// A Sample is what the engine showed in response to one query.
 type Sample struct {
 	Sessions, PartnerSessions []Session
+	// Looks is how often the engine looked, if it did so more than once.
+	Looks int
 	// Unseen names the kinds of client that it cannot show.
 	Unseen []string
 }

@@ -19,6 +19,9 @@ const (
 	failedPause = time.Second
 )
 
+// sampleDuration is how long an engine may keep looking for one sample. The next one then follows without a pause.
+const sampleDuration = 100 * time.Millisecond
+
 // A watcher samples the connections of a password that is about to end, and those of the login that replaces it.
 type watcher struct {
 	password passwordKey
@@ -37,11 +40,12 @@ func (w *watcher) start(ctx context.Context) {
 		w.stop = func() {}
 		return
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	w.query.Duration = sampleDuration
+	running, cancel := context.WithCancel(ctx)
 	var sampling sync.WaitGroup
 	sampling.Go(func() {
-		for sleep(ctx, pause) == nil {
-			pause = w.sample(ctx)
+		for running.Err() == nil && sleep(running, pause) == nil {
+			pause = w.sample(ctx) // an interrupted query would leave its session behind
 		}
 	})
 	w.stop = func() {
@@ -66,6 +70,9 @@ func (w *watcher) sample(ctx context.Context) (pause time.Duration) {
 	w.log.Add(time.Now(), sample)
 	if w.log.HasLastingConnection() {
 		return busyPause
+	}
+	if sample.Looks > 1 {
+		return 0
 	}
 	return min(max(shortPause, 2*time.Since(start)), busyPause)
 }

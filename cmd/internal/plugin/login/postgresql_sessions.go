@@ -24,10 +24,16 @@ const (
 	pg_catalog.pg_backend_pid(), (SELECT count(*) FROM pg_catalog.pg_stat_get_wal_senders()),
 	pg_catalog.current_setting('max_connections')::int - pg_catalog.current_setting('superuser_reserved_connections')::int;
 SELECT rolname, rolconnlimit FROM pg_catalog.pg_roles WHERE rolconnlimit > 0`
+	// This takes several looks within one statement, and says of each process whether the last look has shown it. The argument of
+	// pg_stat_get_activity is always NULL, for all processes. Its evaluation pauses, and discards the previous look.
 	postgresProcesses = `SET LOCAL ROLE NONE;
-SELECT usename, pid, application_name, coalesce(pg_catalog.host(client_addr), CASE usename WHEN session_user THEN 'a local socket' END)
-FROM pg_catalog.pg_stat_get_activity(NULL), pg_catalog.pg_get_userbyid(usesysid) usename
-WHERE usesysid IS NOT NULL AND pid <> pg_catalog.pg_backend_pid()`
+SELECT usename, pid, max(application_name),
+	coalesce(max(pg_catalog.host(client_addr)), CASE usename WHEN session_user THEN 'a local socket' END), max(look) = %[1]d
+FROM pg_catalog.generate_series(1, %[1]d) look,
+	pg_catalog.pg_stat_get_activity(nullif(look + length(pg_catalog.pg_sleep(%[2]f)::text || pg_catalog.pg_stat_clear_snapshot()::text), look)),
+	pg_catalog.pg_get_userbyid(usesysid) usename
+WHERE usesysid IS NOT NULL AND pid <> pg_catalog.pg_backend_pid()
+GROUP BY usename, pid`
 	// This includes its own process, which a pooler may have taken from a client.
 	postgresAddresses = `SET LOCAL ROLE NONE;
 SELECT pid, coalesce(pg_catalog.host(client_addr), 'a local socket') FROM pg_catalog.pg_stat_activity WHERE usename = session_user`
@@ -39,6 +45,8 @@ type postgresMonitor struct {
 	connection *pgconn.PgConn // nil while it is disconnected
 	asker      string         // the user of that connection
 	postgresFacts
+
+	open map[string]int // the number of each user's sessions at the last look
 
 	addresses  map[string]string // of the processes that were looked up, by ID
 	lastLookup time.Time
@@ -82,7 +90,8 @@ func (m *postgresMonitor) sample(ctx context.Context, query switching.SessionQue
 			return switching.Sample{}, err
 		}
 	}
-	sessions, err := listPostgresSessions(ctx, m.connection)
+	looks, pause := m.pace(query)
+	sessions, err := m.listSessions(ctx, looks, pause)
 	if err != nil {
 		m.disconnect()
 		return switching.Sample{}, err
@@ -90,8 +99,10 @@ func (m *postgresMonitor) sample(ctx context.Context, query switching.SessionQue
 	if m.asker != query.Username {
 		m.addAddresses(ctx, query, sessions)
 	}
-	m.yieldToClients(query, sessions)
-	sample := switching.Sample{Sessions: sessions[query.Username], PartnerSessions: sessions[query.Partner], Unseen: []string{"a pooler's idle clients"}}
+	m.yieldToClients(query)
+	sample := switching.Sample{
+		Sessions: sessions[query.Username], PartnerSessions: sessions[query.Partner], Looks: looks, Unseen: []string{"a pooler's idle clients"},
+	}
 	if m.hasStandbys {
 		sample.Unseen = append(sample.Unseen, "the clients of this server's standbys")
 	}
@@ -165,9 +176,22 @@ func number(column []byte) int {
 	return n
 }
 
-// listPostgresSessions returns the sessions by username.
-func listPostgresSessions(ctx context.Context, connection *pgconn.PgConn) (map[string][]switching.Session, error) {
-	results, err := connection.Exec(ctx, postgresProcesses).ReadAll()
+// sessionsPerMillisecond lengthens the pause between looks on a busy server, where each look costs more.
+const sessionsPerMillisecond = 50
+
+// pace returns how many looks fill the query's duration, and the pause before each. A pooler needs only one, because it keeps its
+// connections open, and a longer statement would take one of them from its clients.
+func (m *postgresMonitor) pace(query switching.SessionQuery) (looks int, pause time.Duration) {
+	if query.Duration == 0 || m.isPooled {
+		return 1, 0
+	}
+	pause = time.Duration(1+m.totalOpen()/sessionsPerMillisecond) * time.Millisecond
+	return max(1, int(query.Duration/pause)), pause
+}
+
+// listSessions returns the sessions that any look has shown, by username.
+func (m *postgresMonitor) listSessions(ctx context.Context, looks int, pause time.Duration) (map[string][]switching.Session, error) {
+	results, err := m.connection.Exec(ctx, fmt.Sprintf(postgresProcesses, looks, pause.Seconds())).ReadAll()
 	if err != nil {
 		return nil, err
 	}
@@ -175,32 +199,39 @@ func listPostgresSessions(ctx context.Context, connection *pgconn.PgConn) (map[s
 		return nil, errors.New("the server returned an unexpected result")
 	}
 	sessions := map[string][]switching.Session{}
+	m.open = map[string]int{}
 	for _, row := range results[1].Rows {
 		username, client := string(row[0]), switching.Client{Application: string(row[2]), Address: string(row[3])}
 		sessions[username] = append(sessions[username], switching.Session{ID: string(row[1]), Client: client, OfCheck: client.Application == checkApplication})
+		if isOpen := string(row[4]) == "t"; isOpen {
+			m.open[username]++
+		}
 	}
 	return sessions, nil
 }
 
-// hasRoom reports whether one more connection as a user leaves enough for the clients.
-func (m *postgresMonitor) hasRoom(username string, sessions map[string][]switching.Session) bool {
-	total := 0
-	for _, ofUser := range sessions {
-		total += len(ofUser)
+func (m *postgresMonitor) totalOpen() (total int) {
+	for _, count := range m.open {
+		total += count
 	}
-	return leavesRoom(m.userLimits[username], len(sessions[username])) && leavesRoom(m.serverLimit, total)
+	return total
+}
+
+// hasRoom reports whether one more connection as a user leaves enough for the clients.
+func (m *postgresMonitor) hasRoom(username string) bool {
+	return leavesRoom(m.userLimits[username], m.open[username]) && leavesRoom(m.serverLimit, m.totalOpen())
 }
 
 // yieldToClients gives up the connection if the clients may need it. If the login that they move to has a limit, the next
 // sample uses the one that they leave. A pooler has its own connections.
-func (m *postgresMonitor) yieldToClients(query switching.SessionQuery, sessions map[string][]switching.Session) {
+func (m *postgresMonitor) yieldToClients(query switching.SessionQuery) {
 	if m.isPooled {
 		return
 	}
 	fillsUp := m.asker == query.Partner && m.userLimits[m.asker] > 0
-	canUseOld := query.Passwords[query.Username] != "" && !m.isCrowded(query.Username) && m.hasRoom(query.Username, sessions)
+	canUseOld := query.Passwords[query.Username] != "" && !m.isCrowded(query.Username) && m.hasRoom(query.Username)
 	prefersOld := fillsUp && canUseOld
-	if prefersOld || !m.hasRoom(m.asker, sessions) {
+	if prefersOld || !m.hasRoom(m.asker) {
 		m.leaveAlone(m.asker)
 		m.disconnect()
 	}
@@ -216,7 +247,7 @@ func (m *postgresMonitor) addAddresses(ctx context.Context, query switching.Sess
 		_, wasLookedUp := m.addresses[s.ID]
 		return s.Address == "" && !wasLookedUp && !s.OfCheck
 	}
-	mayLookUp := query.Identify && time.Since(m.lastLookup) >= lookupPause && m.hasRoom(query.Username, sessions)
+	mayLookUp := query.Identify && time.Since(m.lastLookup) >= lookupPause && m.hasRoom(query.Username)
 	if mayLookUp && slices.ContainsFunc(listed, isUnknown) {
 		m.lookUpAddresses(ctx, consumer.Login{Username: query.Username, Password: query.Passwords[query.Username]})
 	}

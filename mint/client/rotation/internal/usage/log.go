@@ -100,7 +100,7 @@ func (l *Log) Add(now time.Time, sample switching.Sample) {
 	if l.samples == 0 {
 		l.firstSample = now
 	}
-	l.samples++
+	l.samples += max(1, sample.Looks)
 	l.lastSample, l.unseen, l.failure = now, sample.Unseen, nil
 }
 
