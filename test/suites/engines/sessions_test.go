@@ -149,7 +149,7 @@ func TestWaitForSessions(t *testing.T) {
 				}
 				run := r.startSwitch(t, r.restartFlag(), waitForSessions, shortQuietPeriod, "--address="+pooler)
 				run.awaitMessage(t, `2 from 127.0.0.1 (application "reports")`)
-				require.True(t, r.works(t, blue))
+				require.NotContains(t, run.messages(), "Revoked")
 				for i, client := range clients {
 					require.NoError(t, errors.Join(transactions[i].Commit(), client.Close()))
 				}

@@ -105,7 +105,7 @@ func TestStrictSwitch(t *testing.T) {
 				wait.True(t, func() bool { return strings.Contains(r.secret(t, r.name).Annotations[switchRecord], "stragglers") })
 				require.NoError(t, d.listeningEngine.(administered).Restart(t.Context()))
 				run.awaitMessage(t, "is kept for a client at 127.0.0.1")
-				require.True(t, r.works(t, blue))
+				require.NotContains(t, run.messages(), "Revoked") // a login to test that would be one more straggler
 				r.connect(t, r.Address(), r.target(t))
 				run.requireExit(t, 0)
 				assert.False(t, r.works(t, blue))
