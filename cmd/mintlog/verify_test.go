@@ -25,6 +25,20 @@ func generateSigningKey(t *testing.T) (public string, private ed25519.PrivateKey
 	return archive.EncodePublicKey(key), private
 }
 
+func TestWhoOnAnExportOmitsDryRuns(t *testing.T) {
+	url := victorialogs.Start(t).URL
+	_, private := generateSigningKey(t)
+	events := auditlog.Mints(time.Now().UTC().Add(-2*time.Hour).Truncate(time.Second), 0, 2)
+	events[1].User.Username = "ivan"
+	events[1].RequestURI += "&dryRun=All"
+	require.NoError(t, archive.New(url, archive.DefaultCluster, nil).Import(t.Context(), private, events))
+
+	out, err := output(t, "who", "--log="+fileWith(t, victorialogs.Ask(t, url, "*")), "--since=1d")
+	require.NoError(t, err)
+	assert.Contains(t, out, "jane")
+	assert.NotContains(t, out, "ivan")
+}
+
 func TestVerifyExportFormatsAndExitStatus(t *testing.T) {
 	url := victorialogs.Start(t).URL
 	public, private := generateSigningKey(t)

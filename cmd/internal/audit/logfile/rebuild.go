@@ -95,7 +95,7 @@ func lostField(e *event.Event) string {
 // event returns as much of the event as the fields have.
 func (f *fields) event() event.Event {
 	e := event.Event{
-		AuditID: f.text("auditid"), Stage: event.Stage(f.word("stage")), RequestURI: f.word("requesturi"),
+		AuditID: f.text("auditid"), Stage: event.Stage(f.word("stage")), RequestURI: f.requestURI(),
 		Verb: f.word("verb", "httpmethod"), // Datadog moves it
 		User: f.user("user"), SourceIPs: f.list("sourceips"), UserAgent: f.text("useragent"),
 		RequestReceivedTimestamp: f.time("requestreceivedtimestamp", "requestreceivedtime"),
@@ -131,6 +131,19 @@ func (f *fields) event() event.Event {
 		e.Annotations[event.DryRunAnnotation] = "true"
 	}
 	return e
+}
+
+// requestURI falls back on the message of a row of VictoriaLogs, to which the archiver moves it. Only the URI shows a dry run.
+func (f *fields) requestURI() string {
+	if uri := f.word("requesturi"); uri != "" {
+		return uri
+	}
+	for _, candidate := range f.all {
+		if candidate.key == "_msg" && bytes.HasPrefix(candidate.value, []byte(`"/api`)) {
+			return unquote(candidate.value)
+		}
+	}
+	return ""
 }
 
 func (f *fields) user(path string) event.User {
