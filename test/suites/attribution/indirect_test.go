@@ -28,6 +28,7 @@ func TestUsersBehindIndirectChanges(t *testing.T) {
 	_, err := s.Apply(t.Context(), "payments", sandbox.AccountSet("Postgres", "invoices", "app"))
 	require.NoError(t, err)
 	kubectl("create cronjob rotate --image=mintlog --schedule=@daily")
+	kubectl("create job rehearsal --from=cronjob/rotate --dry-run=server")
 	kubectl("create job by-hand --from=cronjob/rotate")
 	kubectl("delete accountset invoices --wait=false")
 	kubectl("delete namespace payments --wait=false")
@@ -45,4 +46,5 @@ func TestUsersBehindIndirectChanges(t *testing.T) {
 	})
 	require.Contains(t, string(found), "delete\taccountsets\tinvoices\t"+operator)
 	require.Contains(t, string(found), "create\tjobs\tby-hand\t"+operator)
+	require.NotContains(t, string(found), "rehearsal")
 }
