@@ -22,7 +22,7 @@ type Change struct {
 // Excuse returns the gap because of which the user of a change is not known yet. Without one, the change is a bypass.
 // The plugin, who, the web UI and the alerts follow the Gap finding that the mint server derives from it.
 func Excuse(gaps []gap.Gap, c Change) (gap.Gap, bool) {
-	if isBackdated := c.WrittenDirectly.After(c.Stored.Add(ledger.WriteBudget + ledger.ClockSkew)); isBackdated {
+	if c.WrittenDirectly.After(c.Stored) {
 		return gap.Gap{}, false // the entry came with that write, which can give it the time of any gap
 	}
 	return findGap(gaps, func(g gap.Gap) bool {

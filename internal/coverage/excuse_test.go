@@ -41,12 +41,13 @@ func TestExcuse(t *testing.T) {
 		change    Change
 		isExcused bool
 	}{
-		"in a gap":                        {lost, Change{Stored: noon}, true},
-		"after a gap":                     {lost, Change{Stored: noon.Add(time.Hour)}, false},
-		"after a direct write":            {lost, Change{Stored: noon, WrittenDirectly: noon.Add(-time.Second)}, true},
-		"backdated by a direct write":     {lost, Change{Stored: noon, WrittenDirectly: noon.Add(time.Hour)}, false},
-		"during an outage":                {ongoing, Change{Stored: noon.Add(time.Minute)}, true},
-		"dated tomorrow during an outage": {ongoing, Change{Stored: noon.Add(day)}, false},
+		"in a gap":                         {lost, Change{Stored: noon}, true},
+		"after a gap":                      {lost, Change{Stored: noon.Add(time.Hour)}, false},
+		"after a direct write":             {lost, Change{Stored: noon, WrittenDirectly: noon.Add(-time.Second)}, true},
+		"stored at once by a direct write": {lost, Change{Stored: noon, WrittenDirectly: noon.Add(time.Second)}, false},
+		"backdated by a direct write":      {lost, Change{Stored: noon, WrittenDirectly: noon.Add(time.Hour)}, false},
+		"during an outage":                 {ongoing, Change{Stored: noon.Add(time.Minute)}, true},
+		"dated tomorrow during an outage":  {ongoing, Change{Stored: noon.Add(day)}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, isExcused := Excuse([]gap.Gap{c.gap}, c.change)

@@ -21,6 +21,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/projector/seals"
@@ -58,6 +59,7 @@ type world struct {
 	secret   *corev1.Secret
 	book     ledger.Ledger
 	shown    history.History
+	writes   []annotation.Write
 	stored   []batch
 	record   seals.Record
 	accepted coverage.Accepted
@@ -170,6 +172,9 @@ func (w *world) verify() *Report {
 	wait.True(w.t, func() bool { return w.dropped == "" || len(victorialogs.Rows(w.t, logs.URL, w.dropped)) == 0 })
 
 	w.secret.Annotations = map[string]string{ledger.Annotation: w.book.Encode(), history.Annotation: w.shown.Encode()}
+	if len(w.writes) > 0 {
+		w.secret.Annotations[annotation.DirectWrites] = annotation.EncodeWrites(w.writes)
+	}
 	if len(w.shown.Entries)+len(w.shown.Findings)+len(w.shown.Writers) == 0 {
 		delete(w.secret.Annotations, history.Annotation)
 	}

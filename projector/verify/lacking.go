@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
 	"github.com/mintlog/mintlog/store/archive"
@@ -16,6 +17,7 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/store/gap"
 	"github.com/mintlog/mintlog/store/history"
+	"github.com/mintlog/mintlog/store/ledger"
 )
 
 // An extent is what the archive can speak for, once its rows have been checked.
@@ -102,7 +104,7 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
 		// A gap in the archive does not explain why the projector has no name. Removed rows fail the verification by themselves.
 		if entry.By == "" && !needed && uncovered.Cause != coverage.RemovedRows {
-			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At})
+			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At, WrittenDirectly: c.writtenDirectly(inLedger)})
 			explained = explained && isExcused
 		}
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
@@ -128,6 +130,16 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		}
 	}
 	return found
+}
+
+// writtenDirectly returns the time of the last direct write, if the Secret has the password of an entry.
+func (c *comparison) writtenDirectly(entry ledger.Entry) time.Time {
+	writes := annotation.ParseWrites(c.secret.Annotations[annotation.DirectWrites])
+	isStored := c.ledger.StoredDigest(entry.AuditID, c.secret.Data[corev1.BasicAuthPasswordKey]) == entry.Stored
+	if len(writes) == 0 || !isStored || entry.Revision != c.ledger.Newest().Revision {
+		return time.Time{}
+	}
+	return writes[0].At
 }
 
 // checkStoredPassword doubts an account whose password was replaced by a write that neither its history nor the archive has.
