@@ -21,8 +21,8 @@ const (
 	straggler    = "nightly-report"
 )
 
-// The first check can also see a query of the running client.
-var waitsOnlyForStraggler = regexp.MustCompile(`has a connection from .*` + straggler)
+// The first samples can also show a query of the running client, and lack the addresses.
+var waitsOnlyForStraggler = regexp.MustCompile(`has a connection from 127\.0\.0\.1 .*` + straggler)
 
 var switchCommand = []string{"credentials", "switch", "postgres-shop.shop-blue", "postgres-shop.shop-green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
 

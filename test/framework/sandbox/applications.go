@@ -46,7 +46,7 @@ func (s *Sandbox) LayApplication(ctx context.Context, namespace, name string, us
 	}
 	credentials := make([]string, len(users))
 	for i, user := range users {
-		credentials[i] = "postgres-" + name + "." + strings.ReplaceAll(strings.ToLower(user), ".", "-")
+		credentials[i] = "postgres-" + name + "." + strings.NewReplacer(".", "-", "_", "-").Replace(strings.ToLower(user))
 	}
 	return credentials, s.AwaitServed(ctx, namespace, credentials)
 }
