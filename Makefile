@@ -43,7 +43,8 @@ test-all: test tools ## also test with Helm, Flux, promtool, Chromium, database 
 
 # The race detector allocates, so the tests that count allocations run only in "make test". It also makes tests several times
 # slower, so most of mint and cmd runs only the short ones.
-RACE := CGO_ENABLED=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip CostNoMemory
+# TestEvidenceOfUse simulates hours of polling, with an engine that starts no watch.
+RACE := CGO_ENABLED=1 go test -race -vet=off -count=1 -timeout 30m -p 4 -skip 'CostNoMemory|TestEvidenceOfUse'
 RACE_IN_FULL := ./store/... ./ingest/... ./projector/... ./mint/credential ./mint/informers
 # These start no goroutine, and their generated tests would take minutes.
 RACE_OMITTED := ./cmd/internal/audit/exposure ./cmd/internal/plugin/adopt ./cmd/mintlog-audit ./mint/format
