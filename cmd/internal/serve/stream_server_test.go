@@ -104,10 +104,13 @@ func (f *streamFixture) as(user string) *stream.Stream {
 	return f.open(stream.Options{URL: f.url(), NKeyFile: f.file(user, "nkey"), CAFile: f.file(user, "ca.crt"), Existing: true})
 }
 
-func (f *streamFixture) waiting(s *stream.Stream, consumer stream.Consumer) int {
-	_, waiting, err := s.Progress(f.t.Context(), consumer)
-	require.NoError(f.t, err)
-	return waiting
+// awaitWaiting waits until a consumer has that many messages left. NATS counts a message only after it has acknowledged the publish.
+func (f *streamFixture) awaitWaiting(count int, s *stream.Stream, consumer stream.Consumer) {
+	wait.Equal(f.t, count, func() int {
+		_, waiting, err := s.Progress(f.t.Context(), consumer)
+		require.NoError(f.t, err)
+		return waiting
+	})
 }
 
 func TestStreamServer(t *testing.T) {
@@ -125,9 +128,9 @@ func TestStreamServer(t *testing.T) {
 		require.Error(t, ingest.Publish(t.Context(), events[1:]))
 		stop := f.serve()
 		wait.For(t, func() error { return ingest.Publish(t.Context(), events[1:]) })
-		assert.Equal(t, 3, f.waiting(f.as("projector"), stream.ProjectorEvents))
+		f.awaitWaiting(3, f.as("projector"), stream.ProjectorEvents)
 		stop()
-		assert.Equal(t, 3, f.waiting(f.open(stream.Options{Directory: f.flags.storage.Directory()}), stream.ArchiverEvents))
+		f.awaitWaiting(3, f.open(stream.Options{Directory: f.flags.storage.Directory()}), stream.ArchiverEvents)
 	})
 
 	t.Run("admits only its users, with their permissions", func(t *testing.T) {
@@ -175,8 +178,8 @@ func TestStreamServer(t *testing.T) {
 		defer f.serve()()
 		ingest := f.as("ingest")
 		require.NoError(t, ingest.Publish(t.Context(), events))
-		wait.True(t, func() bool { return f.waiting(ingest, stream.ArchiverEvents) == 0 })
-		assert.Equal(t, 3, f.waiting(ingest, stream.ProjectorEvents))
+		f.awaitWaiting(0, ingest, stream.ArchiverEvents)
+		f.awaitWaiting(3, ingest, stream.ProjectorEvents)
 	})
 
 	t.Run("serves a renewed certificate without a restart", func(t *testing.T) {
