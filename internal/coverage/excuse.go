@@ -15,14 +15,16 @@ import (
 type Change struct {
 	// Stored is the time that the entry claims.
 	Stored time.Time
-	// WrittenDirectly is when the audit log last shows a direct write of the password, if the entry matches that password.
-	WrittenDirectly time.Time
+	// IsCurrent is set for the newest entry, if the Secret has its password.
+	IsCurrent bool
+	// LastDirectWrite is when the audit log last shows a direct write of the account's password.
+	LastDirectWrite time.Time
 }
 
 // Excuse returns the gap because of which the user of a change is not known yet. Without one, the change is a bypass.
 // The plugin, who, the web UI and the alerts follow the Gap finding that the mint server derives from it.
 func Excuse(gaps []gap.Gap, c Change) (gap.Gap, bool) {
-	if c.WrittenDirectly.After(c.Stored) {
+	if c.IsCurrent && c.LastDirectWrite.After(c.Stored) {
 		return gap.Gap{}, false // the entry came with that write, which can give it the time of any gap
 	}
 	return findGap(gaps, func(g gap.Gap) bool {

@@ -43,9 +43,10 @@ func TestExcuse(t *testing.T) {
 	}{
 		"in a gap":                         {lost, Change{Stored: noon}, true},
 		"after a gap":                      {lost, Change{Stored: noon.Add(time.Hour)}, false},
-		"after a direct write":             {lost, Change{Stored: noon, WrittenDirectly: noon.Add(-time.Second)}, true},
-		"stored at once by a direct write": {lost, Change{Stored: noon, WrittenDirectly: noon.Add(time.Second)}, false},
-		"backdated by a direct write":      {lost, Change{Stored: noon, WrittenDirectly: noon.Add(time.Hour)}, false},
+		"after a direct write":             {lost, Change{Stored: noon, IsCurrent: true, LastDirectWrite: noon.Add(-time.Second)}, true},
+		"stored at once by a direct write": {lost, Change{Stored: noon, IsCurrent: true, LastDirectWrite: noon.Add(time.Second)}, false},
+		"overwritten by a direct write":    {lost, Change{Stored: noon, LastDirectWrite: noon.Add(time.Hour)}, true},
+		"backdated by a direct write":      {lost, Change{Stored: noon, IsCurrent: true, LastDirectWrite: noon.Add(time.Hour)}, false},
 		"during an outage":                 {ongoing, Change{Stored: noon.Add(time.Minute)}, true},
 		"dated tomorrow during an outage":  {ongoing, Change{Stored: noon.Add(day)}, false},
 	} {

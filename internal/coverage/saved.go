@@ -47,6 +47,13 @@ func (p Probing) hasUsed(series int64) bool {
 		slices.ContainsFunc(p.Rosters, func(r Roster) bool { return r.Series == series })
 }
 
+// IsProbed reports whether a time lies in a period whose probes have all arrived.
+func (p Probing) IsProbed(at time.Time) bool {
+	return slices.ContainsFunc(p.Periods, func(r Run) bool {
+		return !r.isFragment() && !at.Before(r.From) && !at.After(r.Until)
+	})
+}
+
 // WhyNotFilled says why a saved log may lack events of a gap, or returns "" if it has them all.
 func (p Probing) WhyNotFilled(g gap.Gap, log SavedLog) string {
 	switch {

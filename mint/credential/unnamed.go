@@ -14,14 +14,14 @@ import (
 
 // unnamedFindings returns the findings that the mint server adds for an operation without a user. The Gap finding tells
 // every client that the user is not known yet.
-func (v viewer) unnamedFindings(o v1alpha1.Operation, written []history.Finding, writtenDirectly time.Time) (findings []v1alpha1.Finding) {
+func (v viewer) unnamedFindings(o v1alpha1.Operation, written []history.Finding, change coverage.Change) (findings []v1alpha1.Finding) {
 	has := func(t history.FindingType) bool {
 		return slices.ContainsFunc(written, func(f history.Finding) bool { return f.Type == t && f.Revision == o.Revision })
 	}
 	if o.Attribution != v1alpha1.AttributionUnattributed || has(history.FindingSkewed) || has(history.FindingConflict) {
 		return nil // the log has the caller's request
 	}
-	missing, isInGap := v.gapAt(coverage.Change{Stored: o.At.Time, WrittenDirectly: writtenDirectly})
+	missing, isInGap := v.gapAt(change)
 	if !has(history.FindingMismatch) {
 		cause := "the request bypassed kube-apiserver, or the event was lost"
 		if isInGap {

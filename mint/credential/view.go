@@ -232,11 +232,11 @@ func (v viewer) findings(written history.History, newest ledger.Entry, status *v
 	var all []v1alpha1.Finding
 	isOutOfBand := slices.ContainsFunc(status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) })
 	for _, o := range status.History {
-		var writtenDirectly time.Time
-		if o.Revision == newest.Revision && !isOutOfBand && len(status.DirectWrites) > 0 {
-			writtenDirectly = status.DirectWrites[0].At.Time
+		change := coverage.Change{Stored: o.At.Time, IsCurrent: o.Revision == newest.Revision && !isOutOfBand}
+		if len(status.DirectWrites) > 0 {
+			change.LastDirectWrite = status.DirectWrites[0].At.Time
 		}
-		all = append(all, v.unnamedFindings(o, written.Findings, writtenDirectly)...)
+		all = append(all, v.unnamedFindings(o, written.Findings, change)...)
 	}
 	for _, f := range written.Findings {
 		if writtenByProjector[f.Type] {

@@ -104,7 +104,7 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
 		// A gap in the archive does not explain why the projector has no name. Removed rows fail the verification by themselves.
 		if entry.By == "" && !needed && uncovered.Cause != coverage.RemovedRows {
-			_, isExcused := coverage.Excuse(c.options.hidingNames, coverage.Change{Stored: entry.At, WrittenDirectly: c.writtenDirectly(inLedger)})
+			_, isExcused := coverage.Excuse(c.options.hidingNames, c.changeOf(inLedger))
 			explained = explained && isExcused
 		}
 		undelivered := entry.At.After(c.options.confirmed.Add(-settling))
@@ -132,14 +132,13 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 	return found
 }
 
-// writtenDirectly returns the time of the last direct write, if the Secret has the password of an entry.
-func (c *comparison) writtenDirectly(entry ledger.Entry) time.Time {
-	writes := annotation.ParseWrites(c.secret.Annotations[annotation.DirectWrites])
+func (c *comparison) changeOf(entry ledger.Entry) coverage.Change {
 	isStored := c.ledger.StoredDigest(entry.AuditID, c.secret.Data[corev1.BasicAuthPasswordKey]) == entry.Stored
-	if len(writes) == 0 || !isStored || entry.Revision != c.ledger.Newest().Revision {
-		return time.Time{}
+	change := coverage.Change{Stored: entry.At, IsCurrent: isStored && entry.Revision == c.ledger.Newest().Revision}
+	if writes := annotation.ParseWrites(c.secret.Annotations[annotation.DirectWrites]); len(writes) > 0 {
+		change.LastDirectWrite = writes[0].At
 	}
-	return writes[0].At
+	return change
 }
 
 // checkStoredPassword doubts an account whose password was replaced by a write that neither its history nor the archive has.

@@ -99,6 +99,9 @@ func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io
 	if r.Query.Start, r.Query.End, err = cli.Between(f.since, cmp.Or(f.until, "now"), time.Now()); err != nil {
 		return err
 	}
+	if f.dryRun && r.Embedded && !f.where.EmbeddedExists() { // opening it would create it
+		return fmt.Errorf("--state %s: %w", f.where.State, connect.ErrNoEmbeddedStream)
+	}
 	r.Query.Namespace = f.deprecated.namespace
 	named := f.from.Flags.Changed("cluster") && f.from.Cluster != ""
 	f.from.Cluster = cmp.Or(f.from.Cluster, archive.DefaultCluster)

@@ -14,30 +14,30 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// previewLog prints what a replay of saved files would do. It lists the changes in open gaps, which mintlog may lack, and counts
-// the others, which it has already if the files are genuine.
+// previewLog prints what a replay of saved files would do. It lists the changes that mintlog may lack, and counts those
+// of covered time, which it has already if the files are genuine.
 func previewLog(ctx context.Context, out io.Writer, r *replay.Replay, log replay.Log, own attribution.Identities) error {
 	events, gaps, err := r.PlanLog(ctx, log)
 	if err != nil {
 		return err
 	}
-	var covered coverage.Coverage
+	var openGaps coverage.Coverage
 	for _, g := range gaps {
-		covered.Exclude(coverage.OfGap(g.Gap))
+		openGaps.Exclude(coverage.OfGap(g.Gap))
 	}
 	rows := [][]string{{"TIME", "CREDENTIAL", "WHAT", "WHO"}}
-	refused, outsideGaps := 0, 0
+	refused, inCoveredTime := 0, 0
 	for i := range events {
 		e := &events[i]
 		change := attribution.NewChange(attribution.Record{Event: *e, Class: attribution.Classify(e, own)})
 		isByUser := change.Class.IsRequest() || change.Class.Kind() == attribution.KindForeignWrite
-		_, isInGap := covered.Explain(e.RequestReceivedTimestamp, e.RequestReceivedTimestamp)
+		_, isInGap := openGaps.Explain(e.RequestReceivedTimestamp, e.RequestReceivedTimestamp)
 		switch {
 		case e.Stage == event.RequestReceived || !isByUser:
 		case !e.Eligible():
 			refused++
-		case !isInGap:
-			outsideGaps++
+		case !isInGap && log.Probing.IsProbed(e.RequestReceivedTimestamp):
+			inCoveredTime++
 		default:
 			namespace, credential := e.Account()
 			rows = append(rows, []string{
@@ -47,7 +47,7 @@ func previewLog(ctx context.Context, out io.Writer, r *replay.Replay, log replay
 		}
 	}
 	fmt.Fprintf(out, "would replay %d events from %s until %s\n", len(events), cli.UTC(r.Query.Start), cli.UTC(r.Query.End))
-	fmt.Fprintf(out, "changes in open gaps: %d; other changes: %d; denied requests and dry runs: %d\n", len(rows)-1, outsideGaps, refused)
+	fmt.Fprintf(out, "changes that mintlog may lack: %d; changes in covered time: %d; denied requests and dry runs: %d\n", len(rows)-1, inCoveredTime, refused)
 	if len(rows) > 1 {
 		if err := printable.WriteTable(out, rows); err != nil {
 			return err

@@ -137,7 +137,7 @@ func (f *Options) bind(flags *pflag.FlagSet, cluster audit.Cluster) {
 	flags.StringSliceVar(&f.Operations, "operation", nil, "only these operations: "+strings.Join(changeOperations, ", ")+"; for secret/NAME, request verbs")
 	flags.BoolVar(&f.Denied, "denied", false, "only refused requests")
 	flags.BoolVar(&f.KMS, "kms", false, "list changes to KMSSecrets and Secrets written from a KMS instead")
-	flags.BoolVar(&f.Strict, "strict", false, "exit 1 if a part of the time range is not covered, or if that cannot be checked")
+	flags.BoolVar(&f.Strict, "strict", false, "exit 1 if a part of the time range is not covered, if that cannot be checked, or if a listed row contradicts the ledger")
 	flags.IntVar(&f.Limit, "limit", 0, "show only the newest N rows; default: all")
 	flags.IntVar(&f.MaxRows, "max-rows", 0, "for secret/NAME, exit 1 beyond N distinct requests; 30000 take about 100 MiB")
 	flags.StringSliceVar(&f.OwnUsers, "own-user", nil, "usernames of mintlog's components; default: read from the cluster, otherwise all ServiceAccounts in mintlog's namespace")
