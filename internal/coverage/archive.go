@@ -84,7 +84,7 @@ const behindRemedy = "Try again later; if it persists, run mintlog doctor."
 
 // OfGap returns the times of reception that the requests lost in an open gap can have.
 func OfGap(g gap.Gap) Span {
-	s := Span{Cause: OpenGap, Detail: fmt.Sprintf("an open gap in %q (%s)", g.Source, Reason(g)), Remedy: "Run mintlog gaps."}
+	s := Span{Cause: OpenGap, Detail: fmt.Sprintf("an open gap in %q (%s)", g.Source, Reason(g)), Remedy: "Run mintlog gaps.", Namespace: g.Namespace}
 	s.From, s.Until = g.Window()
 	if IsHole(g) { // its bounds are times of reception already
 		s = holeSpan(g.From, g.Until)
@@ -96,8 +96,13 @@ func OfGap(g gap.Gap) Span {
 	return s
 }
 
-// Reason says why a gap exists, and whose log it lacks if that is known.
-func Reason(g gap.Gap) string { return g.Reason + fromNode(g) }
+// Reason says why a gap exists, and whose events it lacks if that is known.
+func Reason(g gap.Gap) string {
+	if g.Namespace != "" {
+		return g.Reason + ", in namespace " + g.Namespace
+	}
+	return g.Reason + fromNode(g)
+}
 
 func fromNode(g gap.Gap) string {
 	if g.Node == "" {

@@ -34,6 +34,8 @@ type Span struct {
 	Until  time.Time `json:"until,omitzero"`
 	Detail string    `json:"detail"`           // what is missing, without a final period; it may hold users' text
 	Remedy string    `json:"remedy,omitempty"` // what to do, as a sentence
+	// Namespace is set if only events of that namespace are missing.
+	Namespace string `json:"namespace,omitempty"`
 	// IsSelfReported says that only an account Secret suggests the span. Its writer can cause that, so it excuses nothing.
 	IsSelfReported bool `json:"-"`
 }

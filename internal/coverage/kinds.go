@@ -16,6 +16,7 @@ const (
 	AttemptsSource       = gap.Archive + "refused attempts"
 	RejectedSource       = gap.Archive + "rejected events"
 	UnreadableSource     = gap.Archive + "batches"
+	ChangeRowsSource     = gap.Archive + "derived rows"
 
 	// probeSource is the source of an overdue hole. Such a gap follows from the periods and is not stored, so late probes
 	// remove it.
@@ -101,8 +102,14 @@ var Kinds = []Kind{
 	{
 		Source:        UnansweredSource,
 		CanBeAccepted: true, ClosedBy: byOtherPipeline,
-		Cause:  "Requests that timed out or failed exceeded the stream's limit before they were archived.",
-		Action: "Find the client that sent them, and accept it.",
+		Cause:  "Requests that timed out or failed exceeded the stream's limit before they were archived. The gap names their namespace and client.",
+		Action: "Stop that client, and accept it.",
+	},
+	{
+		Source:        ChangeRowsSource,
+		CanBeAccepted: true,
+		Cause:         "Requests for one account exceeded the [archiver's limit](limits.md#floods), and got no change rows. Their events are archived.",
+		Action:        "Stop the client that it names, and accept it.",
 	},
 	{
 		Source:        AttemptsSource,

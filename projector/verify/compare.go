@@ -316,7 +316,7 @@ func (c *comparison) explainSurplus(rebuilt history.History) archive.Reason {
 	if len(findings) > 0 {
 		from = c.ledger.Oldest().At
 	}
-	span, _ := c.options.archiveCoverage.Explain(from, time.Time{})
+	span, _ := c.options.archiveCoverage.InNamespace(c.secret.Namespace).Explain(from, time.Time{})
 	return reasons[span.Cause]
 }
 

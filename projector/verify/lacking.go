@@ -101,7 +101,7 @@ func (c *comparison) reportLacking(entries []coverage.Entry, since time.Time, ne
 		found = true
 		inLedger, _ := c.entry(entry.Revision)
 		source, span := coverage.ChangeSource(inLedger.ID), entry.Span(account, c.options.Now, 0)
-		uncovered, explained := c.options.coverage.Explain(span.From, span.Until)
+		uncovered, explained := c.options.coverage.InNamespace(c.secret.Namespace).Explain(span.From, span.Until)
 		// A gap in the archive does not explain why the projector has no name. Removed rows fail the verification by themselves.
 		if entry.By == "" && !needed && uncovered.Cause != coverage.RemovedRows {
 			_, isExcused := coverage.Excuse(c.options.hidingNames, c.changeOf(inLedger))
@@ -149,7 +149,7 @@ func (c *comparison) checkStoredPassword() {
 		return
 	}
 	entry := coverage.Entry{At: newest.At, Skewed: slices.ContainsFunc(c.shown.Findings, func(f history.Finding) bool { return f.Type == history.FindingSkewed })}
-	uncovered, isExplained := c.options.coverage.Explain(newest.At, c.options.Now)
+	uncovered, isExplained := c.options.coverage.InNamespace(c.secret.Namespace).Explain(newest.At, c.options.Now)
 	switch {
 	case slices.ContainsFunc(c.all, func(e event.Event) bool { return entry.MayBeOverwrittenBy(&e, attribution.Classify(&e, own)) }):
 	case c.options.proof.isLater(c.lastChange()):

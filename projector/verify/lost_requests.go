@@ -15,7 +15,7 @@ import (
 func (c *comparison) explainByLostRequests() archive.Reason {
 	rest := comparison{account: c.account, options: c.options, ledger: c.ledger, mayBeBehind: c.mayBeBehind}
 	for _, entry := range c.ledger.Entries {
-		loss, mayBeLost := c.options.archiveCoverage.Explain(entry.At.Add(-settling), entry.At.Add(settling))
+		loss, mayBeLost := c.options.archiveCoverage.InNamespace(c.secret.Namespace).Explain(entry.At.Add(-settling), entry.At.Add(settling))
 		if mayBeLost && !c.isDecided(entry) {
 			rest.undecided = append(rest.undecided, entry)
 			rest.doubt(reasons[loss.Cause])

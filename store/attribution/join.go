@@ -184,7 +184,7 @@ func (c *Change) isNoise() bool {
 func (j *Joiner) conclude(c *Change) {
 	at := c.Event.RequestReceivedTimestamp
 	c.Pending = j.options.Now.Sub(at) < j.options.Deadline
-	c.InGap = len(OpenGaps(j.options.Gaps, at.Add(-CommitBefore), at.Add(CommitAfter))) > 0
+	c.InGap = j.hasGap(&c.Event, at.Add(-CommitBefore), at.Add(CommitAfter))
 	if c.isCozystackCommit() {
 		j.concludeUnpaired(c)
 	}
@@ -199,6 +199,12 @@ func (j *Joiner) conclude(c *Change) {
 	if awaitsName := c.ownsCommit() && entry.By == ""; awaitsName || c.Effect == EffectDone {
 		c.OperationID = entry.ID
 	}
+}
+
+// hasGap reports whether events of an event's namespace may be missing between two times.
+func (j *Joiner) hasGap(e *event.Event, start, end time.Time) bool {
+	namespace, _ := e.Account()
+	return slices.ContainsFunc(OpenGaps(j.options.Gaps, start, end), func(g gap.Gap) bool { return g.Concerns(namespace) })
 }
 
 // pair joins c with its commit or its request, among the changes that share its key.

@@ -162,7 +162,7 @@ func (c *Change) spans(write *Change) bool {
 
 func (j *Joiner) hasAllEventsAround(write *event.Event) bool {
 	at := write.RequestReceivedTimestamp
-	if len(OpenGaps(j.options.Gaps, at.Add(-longestCozystackDelay), at.Add(CommitBefore))) > 0 {
+	if j.hasGap(write, at.Add(-longestCozystackDelay), at.Add(CommitBefore)) {
 		return false
 	}
 	return j.options.Covers == nil || j.options.Covers(write)

@@ -23,6 +23,8 @@ type Gap struct {
 	// Node is the node whose log is missing, or the address of its kube-apiserver. Several are separated by commas. It is
 	// empty if that is not known.
 	Node string `json:"node,omitempty"`
+	// Namespace is set if only events of that namespace are missing.
+	Namespace string `json:"namespace,omitempty"`
 
 	// From and Until bound it: nothing of the log is missing outside. A zero From means that nothing is known of before;
 	// a zero Until stands for FoundAt.
@@ -60,6 +62,11 @@ const Projector = "stream:projector-events"
 // OfLog reports whether part of an audit log is missing, and not only of the archive.
 func (g Gap) OfLog() bool { return !strings.HasPrefix(g.Source, Archive) }
 
+// Concerns reports whether events of a namespace can be missing. An empty namespace stands for any.
+func (g Gap) Concerns(namespace string) bool {
+	return g.Namespace == "" || namespace == "" || g.Namespace == namespace
+}
+
 // ErrInvalid is what no gap may be recorded as.
 var ErrInvalid = errors.New("invalid gap")
 
@@ -76,7 +83,13 @@ func (g Gap) End() time.Time {
 
 // Identity is the same for a gap that is found again, after a crash, with the same beginning: it is one record then,
 // whose end is the later one.
-func (g Gap) Identity() string { return micro(g.From).Format(time.RFC3339Nano) + " " + g.Source }
+func (g Gap) Identity() string {
+	identity := micro(g.From).Format(time.RFC3339Nano) + " " + g.Source
+	if g.Namespace != "" {
+		identity += " in " + g.Namespace
+	}
+	return identity
+}
 
 // Explains reports whether the event of a ledger entry of that time can have been in the gap, open or closed.
 func (g Gap) Explains(at time.Time) bool {
@@ -87,6 +100,9 @@ func (g Gap) Explains(at time.Time) bool {
 // other is.
 func (g Gap) Covers(other Gap) bool {
 	if isOfAnotherNode := g.OfLog() && g.Node != "" && joinNodes(g.Node, other.Node) != g.Node; isOfAnotherNode {
+		return false
+	}
+	if g.Namespace != "" && g.Namespace != other.Namespace {
 		return false
 	}
 	return g.Source == other.Source && !other.From.Before(g.From) && !other.End().After(g.End()) && (g.Open() || !other.Open())
@@ -105,6 +121,9 @@ func (g Gap) Window() (from, until time.Time) {
 func (g Gap) Join(other Gap) Gap {
 	if other.Source != g.Source {
 		g.Source = "several"
+	}
+	if other.Namespace != g.Namespace {
+		g.Namespace = ""
 	}
 	if other.From.Before(g.From) { // nothing is before an unknown beginning
 		g.From = other.From
@@ -159,6 +178,9 @@ func (g Gap) Kept() (Gap, error) {
 	}
 	g.AcceptedAt, g.AcceptedReason = time.Time{}, "" // whoever can record a gap must not be able to accept it
 	g.Source, g.Reason, g.Node = cut(g.Source, maxSource), cut(g.Reason, maxReason), cut(g.Node, maxSource)
+	if g.OfLog() || len(g.Namespace) > maxReason { // a log is not divided by namespace
+		g.Namespace = ""
+	}
 	for _, t := range []*time.Time{&g.From, &g.Until, &g.FoundAt, &g.ClosedAt} {
 		if *t = micro(*t); t.Year() < 0 || t.Year() > 9999 { // JSON has no such time
 			return g, fmt.Errorf("%w: the year %d", ErrInvalid, t.Year())

@@ -103,7 +103,7 @@ func (s *Stream) recordLoss(ctx context.Context, g gap.Gap) error {
 		return err
 	}
 	for _, k := range known {
-		if k.Source == g.Source && k.Open() && !g.From.Before(k.From) && !g.From.After(k.End().Add(ingestDelay)) {
+		if k.Source == g.Source && k.Namespace == g.Namespace && k.Open() && !g.From.Before(k.From) && !g.From.After(k.End().Add(ingestDelay)) {
 			g.From = k.From
 		}
 	}

@@ -82,8 +82,14 @@ func (s *Stream) discarded(ctx context.Context, consumer Consumer, before *mark)
 		if info.Delivered.Stream <= gone && state.Msgs > 0 && state.FirstTime.After(g.From) {
 			g.Until = state.FirstTime
 		}
-		if err := s.recordLoss(ctx, g); err != nil {
-			return before, err
+		losses, err := byNamespace(ctx, g, stream, before.consumer.AckFloor.Stream)
+		if err != nil {
+			return before, fmt.Errorf("find the namespaces that lost events: %w", err)
+		}
+		for _, loss := range losses {
+			if err := s.recordLoss(ctx, loss); err != nil {
+				return before, err
+			}
 		}
 		s.metrics.discarded.WithLabelValues(string(consumer)).Add(float64(lost))
 	}

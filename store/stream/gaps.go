@@ -65,6 +65,9 @@ func (s *Stream) RecordGap(ctx context.Context, g gap.Gap) error {
 	if isNew && !coverage.KindOf(g).IsIntended {
 		s.metrics.gapsFound.Inc()
 		bounds := []any{"source", g.Source, "reason", g.Reason, "until", g.End()}
+		if g.Namespace != "" {
+			bounds = append(bounds, "namespace", g.Namespace)
+		}
 		if !g.From.IsZero() {
 			bounds = append(bounds, "from", g.From)
 		}
@@ -98,7 +101,7 @@ func (s *Stream) RestoreGaps(ctx context.Context, known []gap.Gap) error {
 // isJoined reports whether an open gap stands for another, which it may have absorbed when the list was full.
 func isJoined(part, whole gap.Gap) bool {
 	joined := whole.Join(part)
-	return part.Open() && whole.Open() && joined.Source == whole.Source && joined.From.Equal(whole.From) && joined.End().Equal(whole.End())
+	return part.Open() && whole.Open() && joined.Identity() == whole.Identity() && joined.End().Equal(whole.End())
 }
 
 // CloseGap marks a gap as closed, provided that it is there and as it was seen; else ErrNoSuchGap. A gap that is closed

@@ -62,6 +62,7 @@ func (s *Source) survey(ctx context.Context, q archive.Query, now time.Time) (kn
 	if known, err = s.Record.Coverage(ctx, s.Archive, from, now, s.Deadline); err != nil {
 		return known, err
 	}
+	known.Gaps = coverage.InNamespace(known.Gaps, q.Namespace)
 	//lint:ignore SA1019 it is deprecated only for other modules
 	err = s.Archive.Survey(ctx, q, s.Record.Heads, &known)
 	return known, err

@@ -206,13 +206,14 @@ func (c *changeChecker) finish() error {
 	// Lost raw rows leave other changes than the archiver saw. A restore of VictoriaLogs also loses the change rows of the
 	// events shortly before.
 	losses := slices.DeleteFunc(slices.Concat(c.Gaps, c.verdict.Losses), func(g gap.Gap) bool { return !coverage.IsOfArchive(g) })
-	lossy, lead := len(losses) > 0, max(c.Deadline, attribution.DefaultDeadline)+format.ArrivalTime
+	rawRowsDiffer, lead := false, max(c.Deadline, attribution.DefaultDeadline)+format.ArrivalTime
 	for key := range c.differences {
-		lossy = lossy || !key.changeRows
+		rawRowsDiffer = rawRowsDiffer || !key.changeRows
 	}
 	for _, missing := range c.missing {
 		at := missing.at
-		inOpenGap := len(attribution.OpenGaps(c.Gaps, at.Add(-attribution.CommitBefore), at.Add(attribution.CommitAfter))) > 0
+		gaps, losses := coverage.InNamespace(c.Gaps, missing.namespace), coverage.InNamespace(losses, missing.namespace)
+		inOpenGap := len(attribution.OpenGaps(gaps, at.Add(-attribution.CommitBefore), at.Add(attribution.CommitAfter))) > 0
 		switch backfilled := at.Before(c.ChangeRows.From); {
 		case at.Before(c.Kept):
 		case missing.correction && inOpenGap: // the gap is reported, and the archiver may not have seen it yet
@@ -221,7 +222,7 @@ func (c *changeChecker) finish() error {
 			return !at.Before(l.first.Add(-attribution.CommitAfter)) && !at.After(l.last.Add(attribution.CommitAfter))
 		}):
 			c.verdict.UnwrittenChangeRows++
-		case missing.correction || lossy || backfilled:
+		case missing.correction || rawRowsDiffer || len(losses) > 0 || backfilled:
 			c.doubt(doubtChangeRows, at, 1)
 		default:
 			c.reportChangeRow(Removed, missing.namespace, at)
