@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/mintlog/mintlog/store/event"
@@ -35,9 +34,31 @@ func SenderDigest(auditID string, effective event.User, addresses []string) stri
 		address = addresses[len(addresses)-1]
 	}
 	credential := strings.Join(effective.Extra[credentialIDKey], ",")
-	isDroppedByHTTP := func(group string) bool { return strings.Trim(group, " \t") == "" }
-	groups := slices.DeleteFunc(slices.Clone(effective.Groups), isDroppedByHTTP)
-	return digest(append([]string{auditID, address, credential}, groups[:min(len(groups), senderGroups)]...)...)
+	return digest(append([]string{auditID, address, credential}, countedGroups(effective.Groups)...)...)
+}
+
+// countedGroups returns the groups that a SenderDigest covers, in a new slice.
+func countedGroups(groups []string) (counted []string) {
+	for _, group := range groups {
+		isDroppedByHTTP := strings.Trim(group, " \t") == ""
+		if !isDroppedByHTTP && len(counted) < senderGroups {
+			counted = append(counted, group)
+		}
+	}
+	return counted
+}
+
+// DropUncountedGroups frees the groups of a request that Confirm does not read.
+func DropUncountedGroups(request *event.Event) {
+	for _, user := range []*event.User{&request.User, request.ImpersonatedUser} {
+		if user == nil || len(user.Groups) <= senderGroups {
+			continue
+		}
+		user.Groups = countedGroups(user.Groups)
+		for i, group := range user.Groups {
+			user.Groups[i] = strings.Clone(group) // it is a part of the whole list's text
+		}
+	}
 }
 
 func senderDigestOf(request *event.Event) string {

@@ -17,26 +17,29 @@ import (
 )
 
 // chunkRows is about how many rows are compared at a time. Smaller chunks read the rows in their margins more often.
-const chunkRows = 2 * search.ChangesPage
+const chunkRows = search.ChangesPage
 
-// chunks splits a range into whole minutes that hold about chunkRows sealed or change rows, oldest first. It leaves out
-// days without any.
+// chunkStep is the shortest chunk.
+const chunkStep = 5 * time.Second
+
+// chunks splits a range into multiples of chunkStep that hold about chunkRows sealed or change rows, oldest first. It leaves
+// out days without any.
 func chunks(ctx context.Context, a *search.Archive, r timing.Range) (chunks []timing.Range, err error) {
 	days, err := splitByDay(ctx, a, r)
 	if err != nil {
 		return nil, err
 	}
 	for _, day := range days {
-		from, to, minutes := day.From, day.To, map[time.Time]int{}
-		if err := errors.Join(a.Count(ctx, from, to, format.LogSource, search.InBatch, "1m", minutes), a.Count(ctx, from, to, change.Source, "", "1m", minutes)); err != nil {
+		from, to, counts := day.From, day.To, map[time.Time]int{}
+		if err := errors.Join(a.Count(ctx, from, to, format.LogSource, search.InBatch, chunkStep.String(), counts), a.Count(ctx, from, to, change.Source, "", chunkStep.String(), counts)); err != nil {
 			return nil, err
 		}
 		rows := 0
-		for _, minute := range slices.SortedFunc(maps.Keys(minutes), time.Time.Compare) {
-			if rows > 0 && rows+minutes[minute] > chunkRows {
-				chunks, from, rows = append(chunks, timing.Range{From: from, To: minute}), minute, 0
+		for _, start := range slices.SortedFunc(maps.Keys(counts), time.Time.Compare) {
+			if rows > 0 && rows+counts[start] > chunkRows {
+				chunks, from, rows = append(chunks, timing.Range{From: from, To: start}), start, 0
 			}
-			rows += minutes[minute]
+			rows += counts[start]
 		}
 		if rows > 0 {
 			chunks = append(chunks, timing.Range{From: from, To: to})

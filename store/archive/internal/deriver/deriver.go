@@ -40,6 +40,7 @@ type Writer interface {
 	State() writer.ChainState
 	AppendChanges(ctx context.Context, rows []change.Row, stored uint64) error
 	Announce(ctx context.Context, previous, span change.Span, checked format.CheckedDays) error
+	RecordLoss(ctx context.Context, g gap.Gap) error
 
 	Bounds(ctx context.Context) vlogs.Retention
 	Repeat(ctx context.Context, what string, do func() error)
@@ -116,7 +117,7 @@ func (d *deriver) advance(ctx context.Context, p period, horizon time.Time) (par
 	var ranges []timing.Range
 	switch {
 	case p.size == oneChunk:
-		return nil, d.reconcile(ctx, p, horizon)
+		return nil, d.reconcileInParts(ctx, p, search.Part{MaxBytes: d.options.ComparisonBytes}, horizon)
 	case p.size == wholeArchive:
 		ranges, err = d.changedDays(querying, p.To)
 		p.size = anySize
@@ -208,8 +209,8 @@ func (d *deriver) addGaps(ctx context.Context) error {
 	return nil
 }
 
-// reconcile writes the missing rows of a chunk. If there are any, the chunk is checked again when they are stored.
-func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time) error {
+// reconcile writes the missing rows of a part of a chunk. If there are any, the chunk is checked again when they are stored.
+func (d *deriver) reconcile(ctx context.Context, chunk period, part search.Part, horizon time.Time) error {
 	o := search.ChangeOptions{Own: d.options.Own, JoinOptions: attribution.JoinOptions{Now: horizon.Add(d.options.Deadline), Deadline: d.options.Deadline}}
 	querying, cancel := context.WithTimeout(ctx, queriesTimeout)
 	defer cancel()
@@ -224,7 +225,7 @@ func (d *deriver) reconcile(ctx context.Context, chunk period, horizon time.Time
 	o.Gaps = slices.Concat(coverage.Unsigned(d.gaps), removed)
 	comparison := change.NewComparison(d.options.Archive.Cluster())
 	comparison.ShowsAbsence = func(e *event.Event) bool { return probed.ShowsAbsence(e, watermark, d.options.Deadline) }
-	err = d.options.Archive.CompareChanges(querying, chunk.Range, o, comparison, func(seal format.Row) (bool, error) {
+	err = d.options.Archive.CompareChanges(querying, chunk.Range, part, o, comparison, func(seal format.Row) (bool, error) {
 		trusted, err := d.trusts(ctx, seal)
 		if last, _ := format.ReadTime(seal, format.FieldTime); !trusted && err == nil {
 			d.span.Skipped = timing.Latest(d.span.Skipped, last)

@@ -26,6 +26,14 @@ type ChangeOptions struct {
 
 // ListChanges calls handle with every change that the query selects, newest first, and returns handle's first error.
 func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, handle func(*attribution.Change) error) error {
+	admitAll := func(*attribution.Record, format.Fields) (bool, error) { return true, nil }
+	return a.listAdmitted(ctx, q, o, admitAll, handle)
+}
+
+// An admission decides whether a record takes part in the join. It may reduce the record.
+type admission func(*attribution.Record, format.Fields) (bool, error)
+
+func (a *Archive) listAdmitted(ctx context.Context, q Query, o ChangeOptions, admit admission, handle func(*attribution.Change) error) error {
 	add, flush := selectionOf(q).Joiner(o.JoinOptions, handle)
 	err := a.records(ctx, Widened(q), o.Keys, func(r format.Fields, signed bool) error {
 		if a.trusts != nil && !signed {
@@ -43,7 +51,11 @@ func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, han
 		case len(o.Keys) > 0:
 			signature = attribution.Unsigned
 		}
-		return add(format.RecordOf(r, e, o.Own, signature))
+		record := format.RecordOf(r, e, o.Own, signature)
+		if isAdmitted, err := admit(&record, r); err != nil || !isAdmitted {
+			return err
+		}
+		return add(record)
 	})
 	if err != nil {
 		return err

@@ -23,6 +23,8 @@ type Query struct {
 	page       int  // how many rows are asked for at a time; 0: pageSize
 	manyRows   bool // one page is unlikely to hold all rows
 	countFirst bool // all rows will be read, so it pays to count them and split the range
+	// narrowing is a further filter, with a leading space, for rows that cannot change the result.
+	narrowing string
 }
 
 // within begins every filter: the rows of this cluster, of one sort, from start on and before end. Rows that name no
@@ -55,7 +57,7 @@ func Filter(q Query) string {
 	if q.AuditID != "" {
 		filter += " " + vlogs.Exactly(format.FieldAuditID, q.AuditID)
 	}
-	return filter
+	return filter + q.narrowing
 }
 
 // matches repeats in Go what the filter asked for, so that nothing foreign comes out whatever a filter lets through.

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"time"
@@ -33,14 +34,15 @@ func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*
 	if q.countFirst {
 		return a.countedPages(ctx, q, tries, handle)
 	}
-	size := cmp.Or(q.page, pageSize)
+	usualSize := cmp.Or(q.page, pageSize)
+	size := usualSize
 	return a.EachWindow(ctx, q.Start, q.End, func(from, to time.Time) error {
 		for q.Start, q.End = from, to; ; {
-			page, err := a.patiently(ctx, q, size, tries)
+			page, isFull, err := a.patiently(ctx, q, size, tries)
 			if err != nil {
 				return err
 			}
-			if len(page) < size {
+			if !isFull {
 				return handle(page)
 			}
 			q.manyRows = true
@@ -55,6 +57,7 @@ func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*
 				return err
 			}
 			q.End = page[complete].at.Add(time.Nanosecond)
+			size = min(usualSize, 2*len(page)) // few long rows fit a page
 		}
 	})
 }
@@ -82,6 +85,9 @@ func (a *Archive) countedPages(ctx context.Context, q Query, tries int, handle f
 // time is asked for again twice as long.
 const pageSize = 200
 
+// pageBytes ends a page of long rows early.
+const pageBytes = 4 << 20
+
 // A filed is a row of a page, read.
 type filed struct {
 	at  time.Time // that it is filed under
@@ -93,28 +99,54 @@ func (f *filed) microsecond() time.Time { return f.at.Round(time.Microsecond) }
 
 // page reads the newest rows of a query, newest first. A large page is asked for unsorted first: it may hold all rows,
 // which VictoriaLogs finds in half the time that it takes to sort them.
-func (a *Archive) page(ctx context.Context, q Query, size int) ([]*filed, error) {
+func (a *Archive) page(ctx context.Context, q Query, size int) (page []*filed, isFull bool, err error) {
 	filter, limit := a.within(q.Start, q.End, format.LogSource)+Filter(q), " | limit "+strconv.Itoa(size)
 	if !a.checksSignatures() { // a digest needs every field
 		limit += withoutOthers
 	}
 	if q.page > 0 && !q.manyRows {
-		all, err := a.collect(ctx, filter+limit)
-		if err != nil || len(all) < size {
-			slices.SortStableFunc(all, func(a, b *filed) int { return b.at.Compare(a.at) })
-			return all, err
+		page, isFull, err = a.collectPage(ctx, filter+limit, size)
+		if err != nil || !isFull {
+			slices.SortStableFunc(page, func(a, b *filed) int { return b.at.Compare(a.at) })
+			return page, false, err
 		}
 	}
-	return a.collect(ctx, filter+" | sort by (_time) desc"+limit)
+	return a.collectPage(ctx, filter+" | sort by (_time) desc"+limit, size)
+}
+
+var errPageFull = errors.New("the page is full")
+
+// collectPage reads the rows of a query that is limited to size rows. It stops after pageBytes, but not within the first microsecond.
+func (a *Archive) collectPage(ctx context.Context, logsQL string, size int) (page []*filed, isFull bool, err error) {
+	bytes := 0
+	err = a.eachFiled(ctx, logsQL, func(r *filed, length int) error {
+		page = append(page, r)
+		bytes += length
+		if bytes >= pageBytes && !r.microsecond().Equal(page[0].microsecond()) {
+			return errPageFull
+		}
+		return nil
+	})
+	if errors.Is(err, errPageFull) {
+		return page, true, nil
+	}
+	return page, len(page) >= size, err
 }
 
 // withoutOthers leaves out what no event is read from, a third of each row.
 const withoutOthers = " | delete _stream, _stream_id, log_source, kind, level, cluster, tenant, operation, " + format.FieldBatch + ", " + format.FieldEventID
 
-func (a *Archive) collect(ctx context.Context, logsQL string) ([]*filed, error) {
-	var page []*filed
+func (a *Archive) collect(ctx context.Context, logsQL string) (rows []*filed, err error) {
+	err = a.eachFiled(ctx, logsQL, func(r *filed, _ int) error {
+		rows = append(rows, r)
+		return nil
+	})
+	return rows, err
+}
+
+func (a *Archive) eachFiled(ctx context.Context, logsQL string, handle func(r *filed, length int) error) error {
 	var decoder format.Decoder
-	err := a.Lines(ctx, logsQL, func(line []byte) error {
+	return a.Lines(ctx, logsQL, func(line []byte) error {
 		r, err := decoder.Decode(line)
 		if err != nil {
 			return err
@@ -123,10 +155,8 @@ func (a *Archive) collect(ctx context.Context, logsQL string) ([]*filed, error) 
 		if err != nil {
 			return err
 		}
-		page = append(page, &filed{at, r})
-		return nil
+		return handle(&filed{at, r}, len(line))
 	})
-	return page, err
 }
 
 // results passes events on, each once.

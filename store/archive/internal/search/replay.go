@@ -79,13 +79,13 @@ func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.
 }
 
 // patiently asks for a page until it is there, an answer says that it will not be, or there were so many tries.
-func (a *Archive) patiently(ctx context.Context, q Query, size, tries int) ([]*filed, error) {
+func (a *Archive) patiently(ctx context.Context, q Query, size, tries int) ([]*filed, bool, error) {
 	for failures := 1; ; failures++ {
-		page, err := a.page(ctx, q, size)
+		page, isFull, err := a.page(ctx, q, size)
 		var status *vlogs.StatusError
 		final := errors.As(err, &status) && status.Code/100 != 5 && status.Code != http.StatusTooManyRequests
 		if err == nil || final || failures >= tries || ctx.Err() != nil {
-			return page, err
+			return page, isFull, err
 		}
 		timing.Sleep(ctx, timing.Backoff(failures))
 	}

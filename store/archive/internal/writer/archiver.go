@@ -40,6 +40,9 @@ const (
 	// knows again what it took within two minutes.
 	fresh = 30 * time.Second
 
+	// maxSending bounds the memory for a backlog of batches.
+	maxSending = 8
+
 	// maxDelay is how long a batch that is missing again and again waits for its next look.
 	maxDelay = 10 * time.Minute
 	// callTimeout ends what an archive that hangs was asked.
@@ -68,6 +71,8 @@ type Options struct {
 	// write to disk (-inmemoryDataFlushInterval), its crash can lose events.
 	Settle   time.Duration
 	Patience time.Duration // how long a batch is sent again and again that does not arrive whole; 0: an hour
+	// ComparisonBytes is the memory for the events of one comparison with the change rows; 0: search.ComparisonBytes.
+	ComparisonBytes int
 
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -81,6 +86,8 @@ type Archiver struct {
 	chain   *chain
 	probes  *watermarker
 	storing sync.Map // the IDs of the batches of change rows that are in hand
+	// sending has one item for each batch whose content is in memory for its first insert.
+	sending chan struct{}
 
 	mu        sync.Mutex
 	retention vlogs.Retention // guarded by mu, as is the next
@@ -136,7 +143,7 @@ func NewArchiver(o Options) *Archiver {
 	o.Wait, o.Visible, o.Settle = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Visible, defaultVisible), cmp.Or(o.Settle, defaultSettle)
 	o.Log, o.Deadline = cmp.Or(o.Log, slog.Default()), cmp.Or(o.Deadline, attribution.DefaultDeadline)
 	a := &Archiver{
-		options: o, metrics: newArchiverMetrics(o.Registerer),
+		options: o, metrics: newArchiverMetrics(o.Registerer), sending: make(chan struct{}, maxSending),
 		chain: &chain{stream: o.Stream, cluster: o.Archive.Cluster(), key: o.Key, deriving: o.Own.Known()},
 	}
 	a.probes = newWatermarker(a)
@@ -313,18 +320,27 @@ func (a *Archiver) entry(id string, e *event.Event, bounds vlogs.Retention) (for
 
 // deliver begins with the batch that is next. Any number may be on their way.
 func (a *Archiver) deliver(ctx context.Context, running *sync.WaitGroup) error {
-	b, err := a.options.Stream.NextBatch(ctx, a.options.Wait)
-	if b != nil {
-		running.Go(func() {
-			ctx, done := context.WithCancel(ctx)
-			defer done()
-			running.Go(func() { keep(ctx, &b.Delivery) })
-			a.store(ctx, b)
-			if stopping := ctx.Err() != nil; stopping {
-				_ = b.NakWithDelay(handoverFactor * a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
-			}
-		})
+	select {
+	case a.sending <- struct{}{}:
+	case <-ctx.Done():
+		return nil
 	}
+	sent := sync.OnceFunc(func() { <-a.sending })
+	b, err := a.options.Stream.NextBatch(ctx, a.options.Wait)
+	if b == nil {
+		sent()
+		return err
+	}
+	running.Go(func() {
+		defer sent()
+		ctx, done := context.WithCancel(ctx)
+		defer done()
+		running.Go(func() { keep(ctx, &b.Delivery) })
+		a.store(ctx, b, sent)
+		if stopping := ctx.Err() != nil; stopping {
+			_ = b.NakWithDelay(handoverFactor * a.options.Visible) // otherwise the batch and the watermark wait a minute for its redelivery
+		}
+	})
 	return err
 }
 
@@ -338,8 +354,8 @@ func keep(ctx context.Context, held ...*stream.Delivery) {
 }
 
 // store brings one batch into VictoriaLogs: it sends what is missing until all has been there for as long as it takes to be
-// written to disk.
-func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
+// written to disk. It calls sent once it no longer holds the batch's content.
+func (a *Archiver) store(ctx context.Context, b *stream.Batch, sent func()) {
 	log := a.options.Log.With("sequence", b.Sequence)
 	e, body, err := format.OpenEnvelope(b.Value)
 	if errors.Is(err, format.ErrNewerFormat) {
@@ -349,7 +365,7 @@ func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 	}
 	if err != nil {
 		log.Error("discarding an unreadable batch", "error", err)
-		if err := a.recordLoss(ctx, gap.Gap{Source: coverage.UnreadableSource, Reason: "a batch in the stream is unreadable", Until: b.Stored}); err != nil {
+		if err := a.RecordLoss(ctx, gap.Gap{Source: coverage.UnreadableSource, Reason: "a batch in the stream is unreadable", Until: b.Stored}); err != nil {
 			log.Warn("archiving", "error", err)
 			return
 		}
@@ -357,7 +373,7 @@ func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 		return
 	}
 	if !e.LastChange.IsZero() {
-		a.storeChanges(ctx, b, e, body)
+		a.storeChanges(ctx, b, e, body, sent)
 		return
 	}
 	if e.Rows == 0 { // it only carried a gap or an announcement
@@ -370,6 +386,7 @@ func (a *Archiver) store(ctx context.Context, b *stream.Batch) {
 	answering := time.Now() // since when VictoriaLogs answers
 	for looks, failures := 0, 0; ctx.Err() == nil; {
 		missing, err := a.complete(ctx, b, e)
+		sent()
 		lost := ""
 		switch {
 		case errors.Is(err, stream.ErrNotFound):

@@ -112,7 +112,7 @@ func (c *chain) emptyEnvelope() format.Envelope {
 
 // storeChanges acknowledges a batch of change rows when VictoriaLogs has had time to store it. It does not retry: the
 // deriver reads the rows back and writes the missing ones again.
-func (a *Archiver) storeChanges(ctx context.Context, b *stream.Batch, e format.Envelope, body []byte) {
+func (a *Archiver) storeChanges(ctx context.Context, b *stream.Batch, e format.Envelope, body []byte, sent func()) {
 	b.Value = nil
 	if _, again := a.storing.LoadOrStore(e.Batch, nil); !again { // NATS may deliver it again before its rows are visible
 		defer a.storing.Delete(e.Batch)
@@ -121,6 +121,7 @@ func (a *Archiver) storeChanges(ctx context.Context, b *stream.Batch, e format.E
 			a.options.Log.Warn("change rows are delayed", "error", err)
 		}
 	}
+	sent()
 	if timing.Sleep(ctx, a.options.Settle); ctx.Err() == nil {
 		_ = b.Ack() // without it the batch comes again
 	}

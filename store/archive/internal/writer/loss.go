@@ -14,8 +14,8 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
-// recordLoss returns nil once the gap is durable. The archiver acknowledges nothing that it has not archived before then.
-func (a *Archiver) recordLoss(ctx context.Context, g gap.Gap) error {
+// RecordLoss returns nil once the gap is durable. The archiver acknowledges nothing that it has not archived before then.
+func (a *Archiver) RecordLoss(ctx context.Context, g gap.Gap) error {
 	g.FoundAt = time.Now()
 	if err := a.options.Stream.RecordArchiveGap(ctx, g, a.chain.emptyBatch); err != nil {
 		return fmt.Errorf("record a gap: %w", err)
@@ -35,7 +35,7 @@ func (c *chain) emptyBatch(ctx context.Context) ([]byte, uint64, error) {
 
 // abandon gives up a batch of which rows are missing.
 func (a *Archiver) abandon(ctx context.Context, b *stream.Batch, e format.Envelope, missing int, reason string) error {
-	if err := a.recordLoss(ctx, gap.Gap{Source: e.GapSource(), Reason: reason, From: e.First, Until: e.Last}); err != nil {
+	if err := a.RecordLoss(ctx, gap.Gap{Source: e.GapSource(), Reason: reason, From: e.First, Until: e.Last}); err != nil {
 		return err
 	}
 	a.metrics.setAside.WithLabelValues(reasonUnconfirmed).Add(float64(min(missing, e.Rows-1))) // the seal is no event
@@ -60,5 +60,5 @@ func (a *Archiver) recordRejected(ctx context.Context, rejected []*stream.Messag
 	if lost.Until.IsZero() {
 		return nil
 	}
-	return a.recordLoss(ctx, lost)
+	return a.RecordLoss(ctx, lost)
 }
