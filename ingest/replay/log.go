@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -16,7 +17,9 @@ import (
 // A Log is the content of saved audit log files, and what the installation knows about its probes.
 type Log struct {
 	// Events are those that ingest would publish, without probes.
-	Events  []event.Event
+	Events []event.Event
+	// More yields further events in batches, for files that are too large to keep decoded. It may be nil.
+	More    iter.Seq2[[]event.Event, error]
 	Saved   coverage.SavedLog
 	Probing coverage.Probing // zero if it is not known
 	// Unreadable is set if a part of the files could not be read. The events are still published, but close no gap.
@@ -39,12 +42,15 @@ func (r *Replay) RunLog(ctx context.Context, log Log) (result Result, err error)
 		return result, err
 	}
 	replaying := coverage.NewReplay(ctx)
-	for batch := range slices.Chunk(events, logBatch) {
-		if err := r.publish(replaying, batch); err != nil {
+	for batch, err := range events {
+		if err == nil {
+			err = r.publish(replaying, batch)
+		}
+		if err != nil {
 			return result, fmt.Errorf("replay stopped after %d events: %w", result.Published, err)
 		}
 		result.Published += len(batch)
-		r.Progress("%d of %d events", result.Published, len(events))
+		r.Progress("%d events", result.Published)
 	}
 	if log.Unreadable != nil {
 		return result, fmt.Errorf("replayed %d events, but closed no gap: %w", result.Published, log.Unreadable)
@@ -59,23 +65,51 @@ func (r *Replay) RunLog(ctx context.Context, log Log) (result Result, err error)
 // ErrUnknownLog is returned for files that show no sign of this installation.
 var ErrUnknownLog = errors.New("nothing was replayed")
 
-// PlanLog returns the events that RunLog would publish, and what it would do with each open gap. It changes nothing.
-func (r *Replay) PlanLog(ctx context.Context, log Log) (events []event.Event, gaps []GapResult, err error) {
+// PlanLog returns the batches of events that RunLog would publish, and what it would do with each open gap. It changes nothing.
+func (r *Replay) PlanLog(ctx context.Context, log Log) (events iter.Seq2[[]event.Event, error], gaps []GapResult, err error) {
 	if log.Probing.IsOfAnotherInstallation(log.Saved) {
 		return nil, nil, errors.New("nothing was replayed: the files have the probes of another mintlog installation")
 	}
 	if reason := coverage.WhyNotOurs(log.Saved, r.knownProbes(ctx, log)); reason != "" && !log.IsVouchedFor {
 		return nil, nil, fmt.Errorf("%w: %s", ErrUnknownLog, reason)
 	}
-	for _, e := range log.Events { // with the refusals: without its refusal, a request reads as one that may have succeeded
-		if at := e.RequestReceivedTimestamp; !at.Before(r.Query.Start) && at.Before(r.Query.End) {
-			e.Source = coverage.ReplaySource
-			events = append(events, e)
+	gaps, err = r.checkGapsAgainst(ctx, log)
+	return r.batchesOf(log), gaps, err
+}
+
+func (r *Replay) batchesOf(log Log) iter.Seq2[[]event.Event, error] {
+	return func(yield func([]event.Event, error) bool) {
+		for batch := range slices.Chunk(r.selectEvents(log.Events), logBatch) {
+			if !yield(batch, nil) {
+				return
+			}
+		}
+		if log.More == nil {
+			return
+		}
+		for events, err := range log.More {
+			batch := r.selectEvents(events)
+			if len(batch) == 0 && err == nil {
+				continue
+			}
+			if !yield(batch, err) {
+				return
+			}
 		}
 	}
-	slices.SortStableFunc(events, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
-	gaps, err = r.checkGapsAgainst(ctx, log)
-	return events, gaps, err
+}
+
+// selectEvents returns the events in the range, marked as replayed and oldest first. It keeps the refusals: without its
+// refusal, a request reads as one that may have succeeded.
+func (r *Replay) selectEvents(events []event.Event) (selected []event.Event) {
+	for _, e := range events {
+		if at := e.RequestReceivedTimestamp; !at.Before(r.Query.Start) && at.Before(r.Query.End) {
+			e.Source = coverage.ReplaySource
+			selected = append(selected, e)
+		}
+	}
+	slices.SortStableFunc(selected, func(a, b event.Event) int { return a.StageTimestamp.Compare(b.StageTimestamp) })
+	return selected
 }
 
 // knownProbes falls back on the archiver's record, which only the user of an embedded stream may read.

@@ -226,8 +226,14 @@ func TestSavedLog(t *testing.T) {
 			}
 			r := &Replay{Stream: s, Embedded: true, Progress: t.Logf, Query: archive.Query{Start: began, End: time.Now()}}
 
-			events, gaps, _ := r.PlanLog(t.Context(), log)
-			assert.Len(t, events, c.published)
+			batches, gaps, err := r.PlanLog(t.Context(), log)
+			planned := 0
+			if err == nil {
+				for batch := range batches {
+					planned += len(batch)
+				}
+			}
+			assert.Equal(t, c.published, planned)
 			assert.Equal(t, c.closes, slices.ContainsFunc(gaps, func(g GapResult) bool { return g.Closed }))
 			messages, isClosed := stored()
 			assert.Zero(t, messages, "after the plan")

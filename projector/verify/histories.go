@@ -9,6 +9,7 @@ import (
 	"hash/maphash"
 	"net/url"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
@@ -17,7 +18,9 @@ import (
 
 	"github.com/mintlog/mintlog/internal/coverage"
 	"github.com/mintlog/mintlog/internal/match"
+	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/store/ledger"
 )
 
 const (
@@ -31,12 +34,15 @@ const (
 // They are kept compressed, in shards, and decoded a few shards at a time. Nothing is written to disk, because Secrets
 // contain password hashes.
 type histories struct {
-	listed  map[uint64]bool // hashes of the accounts' names, which also choose their shards
-	seed    maphash.Seed
-	shards  [shardCount]shard
-	encoder *zstd.Encoder
-	record  []byte // reused for each event
-	err     error
+	listed map[uint64]bool // hashes of the accounts' names, which also choose their shards
+	// auditIDs has a hash of the account and audit ID of each ledger entry. It is sorted once the first event is added.
+	auditIDs []uint64
+	isSorted bool
+	seed     maphash.Seed
+	shards   [shardCount]shard
+	encoder  *zstd.Encoder
+	record   []byte // reused for each event
+	err      error
 }
 
 type accountName struct{ namespace, credential string }
@@ -83,6 +89,11 @@ func newHistories() *histories {
 func (h *histories) addSecret(secret *corev1.Secret) {
 	hash := maphash.Comparable(h.seed, nameOfSecret(secret))
 	h.listed[hash] = true
+	if book, err := ledger.Parse(secret.Annotations[ledger.Annotation]); err == nil {
+		for _, entry := range book.Entries {
+			h.auditIDs, h.isSorted = append(h.auditIDs, hash^maphash.String(h.seed, entry.AuditID)), false
+		}
+	}
 	value, err := secret.Marshal()
 	h.append(secretRecord, hash, value, err)
 }
@@ -90,6 +101,9 @@ func (h *histories) addSecret(secret *corev1.Secret) {
 func (h *histories) addEvent(e event.Event, unsigned bool) {
 	hash := maphash.Comparable(h.seed, nameOfEvent(&e))
 	if !h.listed[hash] || !e.Eligible() || !event.Plausible(e.RequestReceivedTimestamp) || !event.Plausible(e.StageTimestamp) {
+		return
+	}
+	if h.isFruitless(&e, hash) {
 		return
 	}
 	original := e
@@ -107,6 +121,20 @@ func (h *histories) addEvent(e event.Event, unsigned bool) {
 	}
 	h.record = appendEvent(h.record[:0], &e)
 	h.append(kind, hash, h.record, nil)
+}
+
+// isFruitless reports whether a request neither succeeded nor has the audit ID of a ledger entry. It cannot affect a
+// history, and anyone can send any number of them.
+func (h *histories) isFruitless(e *event.Event, account uint64) bool {
+	if _, isRequest := attribution.Request(e); !isRequest || e.Outcome() == event.Succeeded {
+		return false
+	}
+	if !h.isSorted {
+		slices.Sort(h.auditIDs)
+		h.isSorted = true
+	}
+	_, isInLedger := slices.BinarySearch(h.auditIDs, account^maphash.String(h.seed, e.AuditID))
+	return !isInLedger
 }
 
 // append adds a record, or keeps the error from encoding it until each is called.

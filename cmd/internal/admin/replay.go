@@ -108,7 +108,7 @@ func (f *replayFlags) run(ctx context.Context, stdin io.Reader, out, progress io
 	var archived *archive.Archive
 	var log replay.Log
 	if len(f.logs) > 0 {
-		log, err = f.readLog(ctx, stdin, progress)
+		log, err = f.readLog(ctx, r.Query, stdin, progress)
 	} else {
 		archived, err = f.openArchive(ctx)
 	}

@@ -11,12 +11,13 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/cli"
 	"github.com/mintlog/mintlog/ingest/replay"
 	"github.com/mintlog/mintlog/internal/coverage"
+	"github.com/mintlog/mintlog/store/archive"
 	"github.com/mintlog/mintlog/store/attribution"
 	"github.com/mintlog/mintlog/store/event"
 )
 
 // readLog reads the files of --log. It needs the cluster only to close gaps.
-func (f *replayFlags) readLog(ctx context.Context, stdin io.Reader, progress io.Writer) (log replay.Log, err error) {
+func (f *replayFlags) readLog(ctx context.Context, q archive.Query, stdin io.Reader, progress io.Writer) (log replay.Log, err error) {
 	warn := func(format string, a ...any) { fmt.Fprintf(progress, format+"\n", a...) }
 	mintlog, err := f.kubernetes.FindInstallation(ctx, "replay")
 	if f.where.IsAuto() {
@@ -40,14 +41,18 @@ func (f *replayFlags) readLog(ctx context.Context, stdin io.Reader, progress io.
 		f.own = attribution.Components(users)
 	}
 	files := &logfile.Source{Paths: f.logs, Stdin: stdin, Progress: progress, Warn: warn}
+	spool := newEventSpool()
+	log.More = spool.all
 	err = files.ReadStreamed(ctx, func(e event.Event) {
 		if probe, isProbe := coverage.ProbeOf(&e); !isProbe {
-			log.Events = append(log.Events, e)
+			if at := e.RequestReceivedTimestamp; !at.Before(q.Start) && at.Before(q.End) {
+				spool.add(e)
+			}
 		} else if f.own.OriginOf(&e) == attribution.OriginMintlog { // any client can imitate one
 			log.Saved.Probes = append(log.Saved.Probes, coverage.SavedProbe{Probe: probe, At: e.RequestReceivedTimestamp})
 		}
 	})
-	if err != nil {
+	if err := errors.Join(err, spool.err); err != nil {
 		return log, err
 	}
 	if len(files.Logs.Clusters) > 1 {

@@ -57,6 +57,21 @@ func TestReplayPreview(t *testing.T) {
 		})
 	}
 
+	t.Run("counts the events of every block of a spool", func(t *testing.T) {
+		s := openTestStream(t, stream.Options{Directory: t.TempDir()})
+		defer s.Close()
+		spool := newEventSpool()
+		for _, e := range auditlog.Mints(minted, 0, 2*spoolBlock+3) {
+			spool.add(e)
+		}
+		r := &replay.Replay{Stream: s, Query: archive.Query{Start: now.Add(-24 * time.Hour), End: now}}
+
+		var out strings.Builder
+		require.NoError(t, previewLog(t.Context(), &out, r, replay.Log{More: spool.all, IsVouchedFor: true}, attribution.InNamespace("mintlog")))
+
+		assert.Contains(t, out.String(), "may lack: 1003;")
+	})
+
 	t.Run("creates no stream", func(t *testing.T) {
 		state := filepath.Join(t.TempDir(), "misspelt")
 		err := program.Run(t, "replay", "--state="+state, "--log="+t.TempDir(), "--dry-run")
