@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/utils/clock"
 
@@ -59,6 +60,8 @@ type Options struct {
 	Stream *stream.Stream
 	// Client reads and patches Secrets by name. Its own rate limit should be off: the workers bound it.
 	Client corev1client.SecretsGetter
+	// Rules, if set, lists the grants of Client's identity, which spares a request for each made-up name in a flood.
+	Rules authorizationclient.SelfSubjectRulesReviewsGetter
 	// Own are the usernames of the mint server, the accounts role and the projector.
 	Own     []string
 	Workers int // accounts worked on at a time; 0: 8
@@ -84,6 +87,7 @@ type Loop struct {
 	unreachable time.Time // guarded by mutex: when the API server last did not answer
 
 	progress eventProgress
+	grants   grantReviews
 
 	// Each has its own queue and workers, so that no number of requests that came to nothing delays those that did.
 	events, unanswered, intents *queue
@@ -101,6 +105,7 @@ func New(o Options) *Loop {
 	return &Loop{
 		stream:     o.Stream,
 		secrets:    o.Client,
+		grants:     grantReviews{client: o.Rules},
 		own:        slices.Clone(o.Own),
 		clock:      o.Clock,
 		log:        o.Log,
@@ -217,7 +222,10 @@ func (l *Loop) handle(ctx context.Context, queue *queue, t target) {
 		queue.turns.Forget(t)
 		return
 	}
-	err := l.project(ctx, t, messages)
+	err := errNotGranted
+	if !l.isKnownUnreadable(ctx, queue, t, messages) {
+		err = l.project(ctx, t, messages)
+	}
 	if unreadable(err) {
 		if err = l.postpone(ctx, queue, t, messages, err); err == nil {
 			queue.turns.Forget(t)

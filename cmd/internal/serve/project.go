@@ -75,7 +75,10 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 	if err != nil {
 		return nil, err
 	}
-	loop := projector.New(projector.Options{Stream: s, Client: c.Client.CoreV1(), Own: f.own, Workers: f.workers, Log: p.Log.With("part", "projector"), Registerer: p.Registry})
+	loop := projector.New(projector.Options{
+		Stream: s, Client: c.Client.CoreV1(), Rules: c.Client.AuthorizationV1(), Own: f.own, Workers: f.workers,
+		Log: p.Log.With("part", "projector"), Registerer: p.Registry,
+	})
 	probeConfig := rest.CopyConfig(c.Config)
 	probeConfig.Dial = nil // with a custom dialer, the clients that each round creates would not share a connection
 	probes := &prober.Prober{
