@@ -194,7 +194,7 @@ func (s *Stream) ensureStream(ctx context.Context, c *jetstream.StreamConfig) (i
 		return false, err
 	}
 	c.Metadata[createdKey] = createdAt(is).Format(time.RFC3339Nano)
-	s.compare(c.Name, object{is.Created, is.State.LastSeq})
+	s.compare(c.Name, object{createdAt(is), is.State.LastSeq})
 	if s.options.Existing || s.options.KeepLimits {
 		c.MaxBytes, c.Replicas = is.Config.MaxBytes, is.Config.Replicas
 	}

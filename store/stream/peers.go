@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/mintlog/mintlog/store/stream/internal/transfer"
 )
 
 // Peers are the other embedded servers that a server with a Listener works with. With Peers, Open waits until the streams
@@ -101,6 +103,9 @@ func (s *Stream) prepareWithPeers(ctx context.Context) error {
 		return nil
 	}
 	if len(peers.MoveFrom) > 0 {
+		if err := transfer.ReportCopies(s.conn, peers.Index, s.embedded.running); err != nil {
+			return err
+		}
 		if err := s.retry(ctx, "waiting for the streams to be moved here", s.takeOver); err != nil {
 			return err
 		}
@@ -135,6 +140,9 @@ func (s *Stream) Ready() error {
 	}
 	if problem := s.embedded.problem(); problem != "" {
 		return errors.New(problem)
+	}
+	if s.embedded.refusing.Load() {
+		return errors.New("it has lost its peers, and refuses clients")
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ type embedded struct {
 	login   nats.Option // of this process's connection; nil without a Listener
 	log     *slog.Logger
 	lock    *os.File
-	// refusing keeps the Listener's users out while the streams are being prepared.
+	// refusing keeps the Listener's users out while the streams are being prepared, or the server has no peers.
 	refusing atomic.Bool
 
 	mutex  sync.Mutex

@@ -126,6 +126,9 @@ func Open(ctx context.Context, o Options) (*Stream, error) {
 	if o.Peers.handsOver() {
 		return s, nil
 	}
+	if o.Peers.isCluster() {
+		s.done.Go(func() { s.watchIsolation(background) })
+	}
 	if !o.Existing {
 		s.done.Go(func() { s.watch(background) })
 	} else if o.ManageIfUnmanaged {

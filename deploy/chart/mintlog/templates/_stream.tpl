@@ -22,6 +22,19 @@
 {{- range $index := until 3 }}{{ if $index }},{{ end }}mintlog-stream-{{ $index }}.mintlog-stream-peers.{{ $.root.Release.Namespace }}.svc:{{ $.port }}{{ end }}
 {{- end -}}
 
+{{/* True if no server of the cluster is ready, and one has no node. Such a cluster can never hand over its streams. Its claims
+     outlive it. (dict "root" $ "live" $statefulSet) */}}
+{{- define "mintlog.streamClusterLacksNodes" -}}
+{{- if not (dig "status" "readyReplicas" 0 .live) }}
+{{- range $index := until 3 }}
+{{- $pod := lookup "v1" "Pod" $.root.Release.Namespace (printf "mintlog-stream-%d" $index) }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "PodScheduled") (eq .status "False") }}yes{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* Fails if an upgrade would remove servers whose streams have not been moved. */}}
 {{- define "mintlog.checkStreamMove" -}}
 {{- $single := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
@@ -33,7 +46,8 @@
 {{- if and $needsStream $removed (not .Values.stream.moving) }}
 {{- $hasTakenOver := and (contains "--move-from" (toJson $kept)) (dig "status" "readyReplicas" 0 $kept) }}
 {{- $hasRolledOut := eq (dig "status" "currentRevision" "" $kept) (dig "status" "updateRevision" "" $kept) }}
-{{- if not (and $hasTakenOver $hasRolledOut) }}
+{{- $isStranded := and (not $isReplicated) (include "mintlog.streamClusterLacksNodes" (dict "root" . "live" $cluster)) }}
+{{- if not (or (and $hasTakenOver $hasRolledOut) $isStranded) }}
 {{- fail (printf "this would remove the StatefulSet %s before its streams have been moved: set stream.moving=true in mode parts, and wait until the new servers are ready (docs/guides/replicate-the-stream.md)" $removed.metadata.name) }}
 {{- end }}
 {{- end }}

@@ -16,7 +16,7 @@ var ErrUnrelated = errors.New("the source and the target each have their own str
 
 // A Move takes streams from a source to a target. Neither may have other clients until the source is empty.
 //
-// The source is emptied only after the target has everything, and a copy never replaces one that is further ahead. So a
+// The source is emptied only after each server of the target has reported a whole copy through ReportCopies, and a copy never replaces one that is further ahead. So a
 // move can be interrupted at any point, and then be repeated or reversed.
 type Move struct {
 	Source, Target jetstream.JetStream
@@ -26,6 +26,8 @@ type Move struct {
 	IdentityKey string
 	Identity    func(*jetstream.StreamInfo) string
 	Log         *slog.Logger
+	// Persist is called once the target has the copies, and before they are checked. It may restart the target, or be nil.
+	Persist func() error
 }
 
 // Run moves the streams that the source has. Only one process may run it.
@@ -37,6 +39,11 @@ func (m *Move) Run(ctx context.Context) error {
 	for _, original := range originals {
 		if err := m.copy(ctx, original); err != nil {
 			return fmt.Errorf("copy the stream %s: %w", original.Config.Name, err)
+		}
+	}
+	if m.Persist != nil {
+		if err := m.Persist(); err != nil {
+			return fmt.Errorf("write the copies to disk: %w", err)
 		}
 	}
 	for _, original := range originals {
@@ -105,7 +112,7 @@ func (m *Move) copy(ctx context.Context, original *jetstream.StreamInfo) error {
 		if m.Identity(existing) != m.Identity(original) {
 			return ErrUnrelated
 		}
-		if existing.State.LastSeq > original.State.LastSeq { // the source has the partial copy of a reversed move
+		if isAhead(existing.State, original.State) { // the source has the partial copy of a reversed move
 			return nil
 		}
 		if err := m.Target.DeleteStream(ctx, name); err != nil {
@@ -114,6 +121,13 @@ func (m *Move) copy(ctx context.Context, original *jetstream.StreamInfo) error {
 	}
 	m.Log.Info("copying a stream", "stream", name, "messages", original.State.Msgs, "bytes", original.State.Bytes)
 	return m.pipeSnapshot(ctx, original)
+}
+
+func isAhead(a, b jetstream.StreamState) bool {
+	if a.LastSeq != b.LastSeq {
+		return a.LastSeq > b.LastSeq
+	}
+	return a.Consumers > b.Consumers
 }
 
 const (
@@ -160,7 +174,7 @@ func (m *Move) checkReplicas(ctx context.Context, original *jetstream.StreamInfo
 	if replicated < original.State.Consumers {
 		return errors.Join(errors.New("not every replica has all consumers"), consumers.Err())
 	}
-	return nil
+	return m.checkOwnCopies(ctx, info)
 }
 
 func (m *Move) isReplicated(group *jetstream.ClusterInfo) bool {

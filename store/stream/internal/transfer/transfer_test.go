@@ -89,6 +89,23 @@ func TestMove(t *testing.T) {
 		assert.Equal(t, whole, contents(t, source))
 	})
 
+	t.Run("reversed before the copy had its consumers", func(t *testing.T) {
+		partial, original := startWith(t, whole), startWith(t, whole)
+		_, err := original.CreateConsumer(t.Context(), "A", jetstream.ConsumerConfig{Durable: "reader"})
+		require.NoError(t, err)
+		require.NoError(t, newMove(t, partial, original).Run(t.Context()))
+		_, err = original.Consumer(t.Context(), "A", "reader")
+		assert.NoError(t, err)
+	})
+
+	t.Run("a target that cannot write its copy to disk", func(t *testing.T) {
+		source := startWith(t, whole)
+		move := newMove(t, source, startWith(t, nil))
+		move.Persist = func() error { return assert.AnError }
+		require.ErrorIs(t, move.Run(t.Context()), assert.AnError)
+		assert.Equal(t, whole, contents(t, source))
+	})
+
 	t.Run("an earlier copy that lacks a consumer", func(t *testing.T) {
 		source, target := startWith(t, whole), startWith(t, whole)
 		_, err := source.CreateConsumer(t.Context(), "A", jetstream.ConsumerConfig{Durable: "reader"})
