@@ -52,6 +52,9 @@ type Finding struct {
 	Mend    string  `json:"mend,omitempty"` // what to do; empty where nothing is to be done
 	// Skipped marks a check that does not apply as doctor was run. Its Verdict is OK, because it must not affect the overall one.
 	Skipped bool `json:"skipped,omitempty"`
+	// Cause marks a fault that should be fixed first, and Consequence a problem that such a fault would explain.
+	Cause       bool `json:"cause,omitempty"`
+	Consequence bool `json:"consequence,omitempty"`
 }
 
 // A Result is what one check found. Its verdict is the worst of its findings.
@@ -156,9 +159,11 @@ func (d *Doctor) Run(ctx context.Context, done func(result Result, finished, of 
 	var telling sync.Mutex
 	var running sync.WaitGroup
 	finished := 0
+	causes := sync.OnceValue(func() []cause { return d.findCauses(ctx, shared) })
+	running.Go(func() { causes() })
 	for i, c := range checks {
 		running.Go(func() {
-			results[i] = d.run(ctx, c, shared)
+			results[i] = withCauses(d.run(ctx, c, shared), causes())
 			telling.Lock()
 			defer telling.Unlock()
 			finished++

@@ -69,15 +69,20 @@ func (d *Doctor) scrapeURLs(ctx context.Context) []scrape {
 	return scrapes
 }
 
-// scrapeIngestPods reads metrics through kube-apiserver's pod proxy.
 func (d *Doctor) scrapeIngestPods(ctx context.Context, pods []corev1.Pod) []scrape {
+	return d.scrapePods(ctx, pods, "ingest", "all")
+}
+
+// scrapePods reads the metrics of the pods that run one of the subcommands, through kube-apiserver's pod proxy.
+func (d *Doctor) scrapePods(ctx context.Context, pods []corev1.Pod, subcommands ...string) []scrape {
 	ctx, cancel := context.WithTimeout(ctx, scrapeTimeout)
 	defer cancel()
 	var scrapes []scrape
 	for _, pod := range pods {
 		container := pod.Spec.Containers[0]
 		port := slices.IndexFunc(container.Ports, func(p corev1.ContainerPort) bool { return p.Name == "metrics" })
-		if port < 0 || pod.DeletionTimestamp != nil || !slices.Contains(container.Args, "ingest") && !slices.Contains(container.Args, "all") {
+		isWanted := slices.ContainsFunc(subcommands, func(subcommand string) bool { return runs(pod, subcommand) })
+		if port < 0 || pod.DeletionTimestamp != nil || !isWanted {
 			continue
 		}
 		text, err := d.client.CoreV1().Pods(pod.Namespace).ProxyGet("http", pod.Name, fmt.Sprint(container.Ports[port].ContainerPort), "metrics", nil).DoRaw(ctx)

@@ -53,6 +53,10 @@ OK, WARN or FAIL and suggests a fix, or SKIPPED if it does not apply (in JSON,
 appears in the audit log. Of Secrets it reads only metadata, except for the mint
 server's TLS Secret and, with --nats auto, its own key for the stream.
 
+It leads with the causes that it finds: a node that is down, a lost quorum, an OOM
+kill, an invalid certificate or a flood. Problems that follow from one are marked
+(in JSON, "cause": true and "consequence": true).
+
 It exits with status 1 if any check fails. Without --victorialogs, it reaches the
 installation's VictoriaLogs through kube-apiserver. With --nats in mode parts, it
 identifies the component at which audit events stop.`,
@@ -183,10 +187,16 @@ func printResults(out io.Writer, width int, results []doctor.Result) error {
 		}
 		room = max(width-room-len("   VERDICT   "), 20)
 	}
+	if err := printCauses(out, width, results); err != nil {
+		return err
+	}
 	rows := [][]string{{"CHECK", "VERDICT", "SEEN"}}
 	for _, r := range results {
 		name := checkLabel(r)
 		for _, f := range r.Findings {
+			if f.Consequence {
+				f.Seen, f.Mend = f.Seen+" "+consequenceMark, ""
+			}
 			lines := printable.Fold(printable.Escape(f.Seen), "", room)
 			if f.Mend != "" && f.Verdict != doctor.OK {
 				lines = append(lines, printable.Fold("fix: "+printable.Escape(f.Mend), "  ", room)...)
@@ -206,6 +216,26 @@ func printResults(out io.Writer, width int, results []doctor.Result) error {
 		return err
 	}
 	return nil
+}
+
+const consequenceMark = "[consequence]"
+
+// printCauses leads with the faults that explain other findings, if there are any.
+func printCauses(out io.Writer, width int, results []doctor.Result) error {
+	var lines []string
+	for _, r := range results {
+		for _, f := range r.Findings {
+			if f.Cause {
+				lines = append(lines, printable.Fold("- "+printable.Escape(f.Seen), "  ", width)...)
+				lines = append(lines, printable.Fold("  fix: "+printable.Escape(f.Mend), "    ", width)...)
+			}
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	_, err := fmt.Fprintf(out, "Fix these causes first. A problem marked %s probably follows from them.\n%s\n\n", consequenceMark, strings.Join(lines, "\n"))
+	return err
 }
 
 func countDenied(results []doctor.Result) (count int) {
