@@ -23,3 +23,10 @@ tests:
       - {series: 'mintlog_stream_lag_seconds{consumer="projector-intents",instance="a"}', values: '76x20'}
     alert_rule_test:
       - {eval_time: 20m, alertname: MintlogProjectorBehind, exp_alerts: []}
+  - name: a flood of requests without a response
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_stream_lag_seconds{consumer="projector-intents",instance="a"}', values: '76+60x20'}
+      - {series: 'mintlog_stream_lag_seconds{consumer="projector-events",instance="a"}', values: '0x20'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MintlogProjectorBehind, exp_alerts: []}

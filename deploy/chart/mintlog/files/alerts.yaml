@@ -140,7 +140,8 @@ groups:
           description: Operations are shown as Unattributed once the attribution deadline has passed.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogattributionlag
       - alert: MintlogProjectorBehind
-        expr: max by (cluster, consumer) (mintlog_stream_lag_seconds{consumer=~"projector-.*"}) > 120
+        # The other consumers have the requests without a successful response, of which any client can send any number.
+        expr: max by (cluster, consumer) (mintlog_stream_lag_seconds{consumer="projector-events"}) > 120
         for: 5m
         labels: {severity: critical, service: mintlog}
         annotations:
@@ -266,12 +267,13 @@ groups:
           description: Renewal is overdue. After it expires, kube-apiserver cannot connect to the component.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogcertificateexpires
       - alert: MintlogTargetDown
-        expr: up{job="mintlog-metrics"} == 0
+        # Each restart in a crash loop would reset the first condition.
+        expr: up{job="mintlog-metrics"} == 0 or changes(process_start_time_seconds{job="mintlog-metrics"}[20m]) >= 3
         for: 5m
         labels: {severity: warning, service: mintlog}
         annotations:
-          summary: '{{ $labels.instance }} cannot be scraped'
-          description: Pod {{ $labels.pod }} is down or unreachable. Alerts that depend on its metrics cannot fire.
+          summary: '{{ $labels.instance }} cannot be scraped, or keeps restarting'
+          description: Pod {{ $labels.pod }} is down, unreachable or in a crash loop. Alerts that depend on its metrics cannot fire.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogtargetdown
       - alert: MintlogPartMissing
         expr: >-
