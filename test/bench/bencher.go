@@ -33,6 +33,7 @@ type options struct {
 	archived       int           // events of the scenario archive
 	denied         int           // requests a second of the scenario burst
 	burst          time.Duration // the longer of its two bursts
+	timeouts       time.Duration // the longer flood of the scenario timeouts
 	flood          time.Duration // how long the scenario of that name floods
 	profiles       string        // directory for CPU profiles; empty: none are taken
 	earlierAudit   string

@@ -41,7 +41,8 @@ type changesRun struct {
 	begin                  time.Time
 	events                 int
 
-	mintlog string // the archiver's program; empty: the current one
+	mintlog     string // the archiver's program; empty: the current one
+	environment []string
 }
 
 func (r *changesRun) accounts() int { return r.events / mintsEach / 2 }
@@ -131,7 +132,7 @@ func (r *changesRun) startArchiver(ctx context.Context) (*process.Process, error
 	if err != nil {
 		return nil, err
 	}
-	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: cmp.Or(r.mintlog, binary), LogFile: r.logFile, Arguments: []string{
+	return process.Start(ctx, process.Options{Name: "mintlog-archive", Path: cmp.Or(r.mintlog, binary), LogFile: r.logFile, Environment: r.environment, Arguments: []string{
 		"archive", "--nats=" + r.nats, "--victorialogs=" + r.logs.URL, "--key-file=" + r.keyFile, "--own-user=" + auditlog.MintServer,
 		"--attribution-deadline=" + changesDeadline.String(), "--metrics-address=",
 	}})

@@ -22,7 +22,7 @@ const (
 	longURI         = 16 << 10
 )
 
-// flood has one tenant send as many requests as the machine takes that come to nothing and are not refused by
+// flood has one tenant send up to floodRate requests a second that come to nothing and are not refused by
 // kube-apiserver, each for another made-up name, while another tenant mints.
 func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	b, all, err := b.alone(ctx, sandbox.Options{Apiservers: floodApiservers}, "flood", mintAccounts)
@@ -38,7 +38,10 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	lasting := b.options.flood
 	flooding, stop := context.WithTimeout(ctx, lasting)
 	defer stop()
-	sent := startFlood(flooding, b.sandbox)
+	sent, err := startFlood(flooding, b.sandbox)
+	if err != nil {
+		return nil, err
+	}
 	var halfway atomic.Int64
 	half := time.AfterFunc(lasting/2, func() {
 		now, _ := memory(all.PID(), "VmHWM") // if it is gone, that is told below
@@ -67,10 +70,10 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 	if minted.failures != nil {
 		fmt.Fprintln(os.Stderr, minted.failures)
 	}
-	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, for %s", lasting)
+	what := fmt.Sprintf("flood of one tenant's timed-out requests for unknown credentials, in %d groups, for %s", floodGroups, lasting)
 	delay := func(what string, percent int) figure {
 		measured, baseline := percentile(minted.took, percent), percentile(plain, percent)
-		return figure{what, ms(measured), ms(baseline), ratio(measured, baseline), "≤ 1 s"}
+		return figure{what, ms(measured), ms(baseline), ratio(measured, baseline), "≤ 2 s"}
 	}
 	return []figure{
 		{what: what, measured: perSecond(float64(sent.Load()) / lasting.Seconds()), beside: "-", ratio: "-", goal: "-"},
@@ -82,28 +85,33 @@ func (b *bencher) flood(ctx context.Context) (figures []figure, err error) {
 		{what: fmt.Sprintf("the same, mints that are not attributed; baseline: those that were refused, of %d", minted.all),
 			measured: fmt.Sprint(minted.nameless), beside: fmt.Sprint(minted.refused), ratio: "-", goal: "0"},
 		{what: "the same, peak resident memory of mintlog all; baseline: the peak at half time", measured: mib(resident),
-			beside: mib(float64(halfway.Load())), ratio: ratio(resident, float64(halfway.Load())), goal: "< 1 GiB"},
+			beside: mib(float64(halfway.Load())), ratio: ratio(resident, float64(halfway.Load())), goal: "≤ 512 MiB"},
 		cpuUse,
 	}, nil
 }
 
-// startFlood has olga send requests that end without an answer until ctx is done, and counts them.
-func startFlood(ctx context.Context, s *sandbox.Sandbox) *atomic.Int64 {
+// startFlood has olga, who is in many groups, send requests that end without an answer until ctx is done, and counts them.
+func startFlood(ctx context.Context, s *sandbox.Sandbox) (*atomic.Int64, error) {
 	var sent atomic.Int64
-	for sender := range floodApiservers * floodSenders {
-		go func() {
-			for ctx.Err() == nil {
-				n, pad := sent.Add(1), ""
-				if n%longEvery == 0 {
-					pad = "&pad=" + strings.Repeat("x", longURI)
+	ticks := time.Tick(time.Second / floodRate)
+	for server := range floodApiservers {
+		config, err := s.RESTConfigInGroups(sandbox.Olga, server, manyGroups())
+		if err != nil {
+			return nil, err
+		}
+		for range floodSenders {
+			go func() {
+				for ; ctx.Err() == nil; <-ticks {
+					n, pad := sent.Add(1), ""
+					if n%longEvery == 0 {
+						pad = "&pad=" + strings.Repeat("x", longURI)
+					}
+					_, _ = s.Do(ctx, sandbox.Call{Config: config, Namespace: sandbox.TenantBeta, Path: fmt.Sprintf("made-up-%d.app/mint?timeout=1ms%s", n, pad)})
 				}
-				_, _ = s.Do(ctx, sandbox.Call{
-					Person: sandbox.Olga, Server: sender % floodApiservers, Namespace: sandbox.TenantBeta, Path: fmt.Sprintf("made-up-%d.app/mint?timeout=1ms%s", n, pad),
-				})
-			}
-		}()
+			}()
+		}
 	}
-	return &sent
+	return &sent, nil
 }
 
 // A besides is what became of the mints beside the flood.

@@ -30,6 +30,7 @@ func main() {
 	flag.IntVar(&o.archived, "archived", 1_000_000, "how many events the scenario archive has; the goals are for a million")
 	flag.IntVar(&o.denied, "denied", 1000, "how many denied requests a second the scenario burst has; the goal is for 1,000")
 	flag.DurationVar(&o.burst, "burst", 15*time.Minute, "how long the longer burst of the scenario of that name lasts; the other lasts a tenth")
+	flag.DurationVar(&o.timeouts, "timeouts", 30*time.Minute, "how long the longer flood of the scenario of that name lasts; the other lasts a tenth")
 	flag.DurationVar(&o.flood, "flood", 5*time.Minute, "how long the flood of the scenario of that name lasts")
 	flag.StringVar(&o.profiles, "profiles", "", "directory for CPU profiles of kube-apiserver in the mint and flood scenarios")
 	flag.StringVar(&o.earlierAudit, "earlier-audit", "", "path of an earlier release's mintlog-audit, as a second baseline in the wholog scenario")
@@ -74,9 +75,11 @@ func (s scenario) run(b *bencher, ctx context.Context) (figures []figure, err er
 	return s.measure(b, ctx)
 }
 
-// scenarios are in the order in which they run. The first three measure only memory. Those after idle share one sandbox.
+// scenarios are in the order in which they run. The first five measure only memory. Those after idle share one sandbox.
 var scenarios = []scenario{
 	{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst},
+	{"timeouts", "the archiver's memory under timed-out mints by a user in 200 groups, for -timeouts and for a tenth of it", (*bencher).timeouts},
+	{"denied", "the memory of verify among -archived denied mints", (*bencher).verifyDenied},
 	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"named", "memory and watches with 1,000 accounts enrolled by name", (*bencher).namedAccess},
 	{"scan", "an audit log in which one line in 10,000 is relevant, read from a file", (*bencher).scan},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -114,6 +115,14 @@ func (s *Sandbox) RESTConfig(name string, apiserver int) *rest.Config {
 		},
 		QPS: -1,
 	}
+}
+
+// RESTConfigInGroups is RESTConfig for a person whose certificate has further groups.
+func (s *Sandbox) RESTConfigInGroups(name string, apiserver int, more []string) (*rest.Config, error) {
+	config := s.RESTConfig(name, apiserver)
+	var err error
+	config.CertData, config.KeyData, err = s.clients.Issue(Identity{Name: name, Groups: slices.Concat(groups[name], more)})
+	return config, err
 }
 
 // Kubernetes is a person's client.
