@@ -53,8 +53,10 @@ func (m *Delivery) answer(acknowledgement string) error {
 }
 
 const (
-	consumeBatch = 500      // messages that Consume has ready at most
-	fetchBytes   = 16 << 20 // that Fetch returns at most
+	consumeBatch = 500 // messages that Consume has ready at most
+	// Fetch asks for fetchStep messages at a time, until it has fetchBytes. Sealing takes five times their size in memory.
+	fetchStep  = 16
+	fetchBytes = 4 << 20
 	// heartbeat is how often a server says that it still knows a request for messages. After two that did not come the
 	// request is made again: it was lost, with its connection or in a server that ended.
 	heartbeat  = time.Second
@@ -129,10 +131,9 @@ func (s *Stream) fetch(ctx context.Context, consumer Consumer, limit int, wait t
 	}
 	var all []jetstream.Msg
 	end := time.Now().Add(wait)
-	// It is asked for as many as fit, whatever their length. Were it given a bound in bytes, a server of a cluster would say that
-	// the request has ended before it sends what it had for it.
+	// Were it given a bound in bytes, a server of a cluster would say that the request has ended before it sends what it had for it.
 	for bytes, asked := 0, 0; len(all) == asked && asked < limit && bytes < fetchBytes && time.Now().Before(end); {
-		more := min(limit-asked, (fetchBytes-bytes-1)/maxPayload+1)
+		more := min(limit-asked, fetchStep)
 		asked += more
 		batch, err := reader.Fetch(more, jetstream.FetchMaxWait(time.Until(end)))
 		if err == nil {
