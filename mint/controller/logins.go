@@ -181,7 +181,7 @@ func (c *Controller) protectLogins(ctx context.Context, o observed, p *plan) err
 }
 
 // strength ranks the built-in formats: readable, unsalted, salted, and salted with a work factor.
-var strength = map[string]int{"plaintext": 1, "sha256": 2, "valkey.sha256": 2, "mysql-native": 2, "apr1": 3, "bcrypt": 4, "scram-sha-256": 4}
+var strength = map[string]int{"plaintext": 1, "sha256": 2, "valkey.sha256": 2, "mysql-native": 2, "apr1": 3, "bcrypt": 4, "mysql.sha2": 4, "scram-sha-256": 4}
 
 // isWeaker knows of a webhook's format only that plaintext is not stronger.
 func isWeaker(next, previous string) bool {

@@ -43,7 +43,8 @@ var builtIn = map[string]form{
 	"plaintext":     without(plaintext, "<the password itself>"),
 	"scram-sha-256": {limits: []bound{scramIterations}, make: scramSHA256, shape: scramShape, unissued: scramUnissued},
 	"sha256":        without(sha256Hex, "<64 lower-case hex digits>"),
-	// A webhook format cannot have a dot in its name, so this one displaces none.
+	// A webhook format cannot have a dot in its name, so these displace none.
+	"mysql.sha2":    without(mysqlSHA2, mysqlSHA2Prefix+"<20 characters of salt><43 characters>"),
 	"valkey.sha256": without(valkeySHA256, "#<64 lower-case hex digits>"),
 }
 

@@ -166,7 +166,7 @@ func TestPlaintextIsThePasswordItself(t *testing.T) {
 }
 
 func TestTheBuiltInFormatsAreTheOnesOfThisVersion(t *testing.T) {
-	assert.Equal(t, []string{"apr1", "bcrypt", "mysql-native", "plaintext", "scram-sha-256", "sha256", "valkey.sha256"}, format.Names())
+	assert.Equal(t, []string{"apr1", "bcrypt", "mysql-native", "mysql.sha2", "plaintext", "scram-sha-256", "sha256", "valkey.sha256"}, format.Names())
 	_, ok := format.Built("rot13")
 	assert.False(t, ok)
 }

@@ -21,6 +21,8 @@ func Matches(name string, stored []byte, username, password string) bool {
 		return len(password) <= maxBcrypt && bcrypt.CompareHashAndPassword(stored, []byte(password)) == nil
 	case name == "apr1" && len(fields) == 3:
 		return subtle.ConstantTimeCompare(stored, []byte(apr1Crypt(password, fields[1]))) == 1
+	case name == "mysql.sha2" && len(stored) > len(mysqlSHA2Prefix)+mysqlSHA2Salt:
+		return subtle.ConstantTimeCompare(stored, mysqlSHA2Crypt([]byte(password), stored[len(mysqlSHA2Prefix):][:mysqlSHA2Salt])) == 1
 	case name == "scram-sha-256" && len(fields) == 5: // a malformed field fails the comparison below
 		parameters.Iterations, _ = strconv.Atoi(fields[1])
 		salt, _ = base64.StdEncoding.DecodeString(fields[2])

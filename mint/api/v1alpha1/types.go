@@ -37,7 +37,7 @@ type CredentialSpec struct {
 	// The login name, as declared by the application.
 	// +optional
 	Username string `json:"username,omitempty"`
-	// The format of the stored password: scram-sha-256, mysql-native, sha256, valkey.sha256, apr1, bcrypt, plaintext, or the name of a
+	// The format of the stored password: scram-sha-256, mysql-native, mysql.sha2, sha256, valkey.sha256, apr1, bcrypt, plaintext, or the name of a
 	// webhook format.
 	// +optional
 	Format string `json:"format,omitempty"`

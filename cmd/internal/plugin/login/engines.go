@@ -32,7 +32,7 @@ var Engines = map[string]Engine{
 }
 
 var (
-	engineOfFormat = map[string]string{"scram-sha-256": "postgresql", "mysql-native": "mariadb", "valkey.sha256": "valkey", "apr1": "http"}
+	engineOfFormat = map[string]string{"scram-sha-256": "postgresql", "mysql-native": "mariadb", "mysql.sha2": "mysql", "valkey.sha256": "valkey", "apr1": "http"}
 	engineOfKind   = map[string]string{"postgres": "postgresql", "postgresql": "postgresql", "mariadb": "mariadb", "mysql": "mysql", "htpasswd": "http"}
 )
 
