@@ -33,11 +33,29 @@ type Spec struct {
 	Users map[string]any `json:"users,omitempty"` // by login, each with an empty object
 }
 
-// A Status is what the accounts controller last observed.
+// A Status is what the accounts controller and the applier last observed.
 type Status struct {
 	ObservedGeneration int64              `json:"observedGeneration"`
 	Accounts           int                `json:"accounts"`
 	Conditions         []metav1.Condition `json:"conditions"`
+
+	Passwords map[string]Password `json:"passwords,omitempty"` // by the account's part of the credential's name
+}
+
+// ApplierStatus is the name by which a definition selects Status.Passwords as its engine status.
+const ApplierStatus = "applier"
+
+// A Password is the applier's report on the password that it last read from an account Secret.
+type Password struct {
+	ID       string `json:"id"` // of its ledger entry, or the Secret's resourceVersion if it has none
+	Revision int64  `json:"revision,omitempty"`
+	Applied  bool   `json:"applied"`
+	// Error is why it is not applied or, if it is, why the last check has failed.
+	Error string `json:"error,omitempty"`
+	// Unverifiable means that the server does not show which password it holds.
+	Unverifiable bool `json:"unverifiable,omitempty"`
+	// RepairedAt is when the database last held another password, in RFC 3339.
+	RepairedAt string `json:"repairedAt,omitempty"`
 }
 
 // New returns an AccountSet with these logins.

@@ -50,7 +50,10 @@ var (
 	databaseWord = regexp.MustCompile(`(?:^|[^A-Za-z])(?i:(?:` + databaseWords + `)(?:name|host|user|pass|password)?)(?:$|[^a-z])|[a-z](?:Db|DB|Database)`)
 	databaseName = regexp.MustCompile(`^(?:(?:` + databaseWords + `)[-_.]?)+$`)
 	// schemes has the kinds whose URIs start with another word.
-	schemes = map[string]string{"valkey": "redis", "valkeyhashed": "redis", "rabbitmq": "amqp"}
+	schemes = map[string]string{
+		"valkey": "redis", "valkeyhashed": "redis", "rabbitmq": "amqp",
+		"externalpostgres": "postgres", "externalmysql": "mysql", "externalmariadb": "mariadb",
+	}
 )
 
 // mentionsDatabase reports whether a text has a word that suggests this database.

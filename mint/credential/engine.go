@@ -20,7 +20,7 @@ const enginePatience = 2 * time.Second
 
 // engine is whether the application has the newest password. It is found out at each read, from what is in memory, and
 // written nowhere: a write to the account Secret would wake the engine's operator, which would report another version, for
-// ever. Nothing that the operator says is passed on but which of the four states it comes to.
+// ever. Of an operator, only the state is passed on; mintlog's own applier also supplies the message.
 func (s *Storage) engine(ctx context.Context, secret *corev1.Secret, newest ledger.Entry, c *v1alpha1.Credential, status *definition.Status) *v1alpha1.EngineStatus {
 	e := &v1alpha1.EngineStatus{State: v1alpha1.EngineUnknown, Revision: newest.Revision}
 	if newest.Revision == 0 || slices.ContainsFunc(c.Status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) }) {

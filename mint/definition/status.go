@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
@@ -46,6 +47,12 @@ var states = []string{v1alpha1.EngineApplied, v1alpha1.EnginePending, v1alpha1.E
 
 // builtInStatus are the engines' operators that a block can name.
 var builtInStatus = map[string]Status{
+	// It has no expression, because package engine also reads the applier's messages.
+	accountset.ApplierStatus: {
+		Name:   accountset.ApplierStatus,
+		Object: StatusObject{Group: accountset.Resource.Group, Version: accountset.Resource.Version, Resource: accountset.Resource.Resource, Name: releasePlaceholder},
+		Keep:   []string{"status.passwords"},
+	},
 	// The version of the Secret that ALTER ROLE was given. What the operator calls managedRoleSecretVersion it has only seen.
 	// The status does not say which Secret that was.
 	"cloudnative-pg": {

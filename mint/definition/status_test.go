@@ -95,7 +95,7 @@ func TestAStatusThatCannotBeAskedKeepsTheKindUnserved(t *testing.T) {
 		}
 	}
 	f("{}", "spec.credentials.status.name: Required value")
-	f("{name: redis}", `status.name: Unsupported value: "redis": supported values: "clickhouse", "cloudnative-pg", "cloudnative-pg-role", "mariadb"`)
+	f("{name: redis}", `status.name: Unsupported value: "redis": supported values: "applier", "clickhouse", "cloudnative-pg", "cloudnative-pg-role", "mariadb"`)
 	f("{kind: Webhook}", "spec.credentials.status.kind")
 	f("{kind: Expression}", "status.object", "status.keep", "status.expression: Required value")
 	f("{name: mariadb, keep: [status]}", "spec.credentials.status: Forbidden")

@@ -35,7 +35,8 @@ type AccountSetStatus struct {
 func ReadAccountSet(u *unstructured.Unstructured) *Release {
 	r, set := readMetadata(u), accountset.FromUnstructured(u)
 	r.Application, r.Kind = set.Name, set.Spec.Kind
-	r.AccountSet = &AccountSet{Generation: set.Generation, Users: set.Spec.Users, Status: AccountSetStatus(set.Status)}
+	status := AccountSetStatus{ObservedGeneration: set.Status.ObservedGeneration, Accounts: set.Status.Accounts, Conditions: set.Status.Conditions}
+	r.AccountSet = &AccountSet{Generation: set.Generation, Users: set.Spec.Users, Status: status}
 	if set.Spec.Users != nil {
 		r.Values = map[string]any{"users": set.Spec.Users}
 	}

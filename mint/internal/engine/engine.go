@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/mint/accountsecret"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 	"github.com/mintlog/mintlog/mint/definition"
@@ -20,7 +21,7 @@ import (
 // clickHouseGroup is that of Altinity's operator, which writes its users to a mounted ConfigMap and does not verify them.
 const clickHouseGroup = "clickhouse.altinity.com"
 
-// A Report is the state of an account's newest password. Its message never quotes the operator.
+// A Report is the state of an account's newest password. Its message never quotes an operator, only mintlog's own applier.
 type Report struct {
 	State, Message string
 	Unreadable     bool // the operator's objects could not be read
@@ -39,6 +40,9 @@ func Ask(ctx context.Context, cluster *informers.Cluster, status *definition.Sta
 	what := fmt.Sprintf("%s %s", status.Resource().GroupResource(), name)
 	if object == nil {
 		return Report{State: v1alpha1.EnginePending, Message: "the application is not set up yet: there is no " + what}
+	}
+	if status.Name == accountset.ApplierStatus {
+		return applierReport(object, release, account, newest)
 	}
 	password := definition.Password{
 		Username: accountsecret.Username(secret), Stored: string(secret.Data[corev1.BasicAuthPasswordKey]), Present: secret.ResourceVersion, SecretName: secret.Name,

@@ -75,6 +75,8 @@ func TestConformance(t *testing.T) {
 	files, err := filepath.Glob("../../../deploy/definitions/*.yaml")
 	require.NoError(t, err)
 	files = slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == "plaintext.yaml" }) // it names no engine
+	// The tests of test/suites/applier run these against their servers.
+	files = slices.DeleteFunc(files, func(file string) bool { return strings.HasPrefix(filepath.Base(file), "external") })
 	files = append(files, kinds+"clickhouse/definition.yaml")
 	require.Len(t, conformanceCases, len(files), "every definition needs a case")
 
