@@ -16,7 +16,7 @@ func Commands() []*cobra.Command {
 	mint.Args = pointToPlugin
 	return []*cobra.Command{
 		allCommand(), mint, accountsCommand(), ingestCommand(), projectCommand(), archiveCommand(), streamsCommand(), kmsCommand(), pageCommand(),
-		certificatesCommand(), signingKeyCommand(), streamServerCommand(), streamKeysCommand(),
+		certificatesCommand(), signingKeyCommand(), streamServerCommand(), streamKeysCommand(), applierCommand(),
 	}
 }
 

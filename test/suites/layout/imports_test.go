@@ -153,10 +153,20 @@ func TestEngineClientsStayInThePlugin(t *testing.T) {
 		}
 		delete(linksClients, p.ImportPath)
 		for _, client := range []string{"/pgx/", "/go-sql-driver/", "/redigo/", "/mongo-driver/", "/amqp091-go"} {
-			assert.Equal(t, want, strings.Contains(strings.Join(p.Deps, " "), client), "%s and %s", p.ImportPath, client)
+			ofApplier := p.ImportPath == module+"cmd/mintlog" && slices.Contains([]string{"/pgx/", "/go-sql-driver/"}, client)
+			assert.Equal(t, want || ofApplier, strings.Contains(strings.Join(p.Deps, " "), client), "%s and %s", p.ImportPath, client)
 		}
 	}
 	assert.Empty(t, linksClients)
+}
+
+func TestCentralComponentsLinkNoDatabaseClient(t *testing.T) {
+	for _, p := range packages(t) {
+		folder, _, _ := strings.Cut(strings.TrimPrefix(p.ImportPath, module), "/")
+		if _, isCentral := forbidden[folder]; isCentral {
+			assert.NotRegexp(t, "/pgx/|/go-sql-driver/", strings.Join(p.Deps, " "), p.ImportPath)
+		}
+	}
 }
 
 func TestArchiveLayers(t *testing.T) {
