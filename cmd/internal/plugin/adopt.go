@@ -14,8 +14,9 @@ import (
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 )
 
-const adoptHelp = `Move the clients of a CloudNativePG Cluster from its owner's login to scheduled
-rotation.
+const adoptHelp = `Move the clients of a database from its owner's login to scheduled rotation.
+Name a CloudNativePG Cluster, or the Secret that holds the login of any other
+PostgreSQL, MySQL or MariaDB.
 
 The command creates two logins that act as the owner, writes one to a new
 Secret, points every workload and CronJob that reads the owner's Secret at it,
@@ -26,10 +27,16 @@ If a client cannot be moved, if Flux, Argo CD or Helm would revert a change, or
 if a permission is missing, it changes nothing. Run it again to resume, to add a
 new workload, or to repair a Cluster that was reapplied or restored.
 
+For secret/NAME, it also starts an applier, which sets the passwords in place of
+an operator. The SQL needs an administrator once: pass --admin-user, or give the
+output of --print-sql to one. If this machine cannot reach the database, the
+command connects through a temporary pod, even in a dry run.
+
 The old login keeps working until you run the command with --disable-old-login.`
 
 type adoptFlags struct {
 	request        adopt.Request
+	external       externalFlags
 	logins         []string
 	dryRun, output string
 	yes            bool
@@ -39,17 +46,22 @@ type adoptFlags struct {
 func newAdopt(c *connection) *cobra.Command {
 	var f adoptFlags
 	cmd := &cobra.Command{
-		Use:   "adopt cluster/NAME --every DURATION",
-		Short: "Put an existing CloudNativePG database on scheduled rotation",
+		Use:   "adopt cluster/NAME|secret/NAME --every DURATION",
+		Short: "Put an existing database on scheduled rotation",
 		Long:  adoptHelp,
 		Example: `  kubectl credentials adopt cluster/orders --every 30d
   kubectl credentials adopt cluster/orders --every 30d --dry-run -o yaml
   kubectl credentials adopt cluster/orders --every 30d --target-namespace apps
-  kubectl credentials adopt cluster/orders --disable-old-login`,
+  kubectl credentials adopt cluster/orders --disable-old-login
+  kubectl credentials adopt secret/orders-app --address orders.example.org \
+    --every 30d --admin-user postgres`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("target-namespace") && f.request.TargetNamespace == "" {
 				return usage("--target-namespace must not be empty")
+			}
+			if !cmd.Flags().Changed("logins") {
+				f.logins = nil
 			}
 			if err := f.parse(args); err != nil {
 				return err
@@ -68,14 +80,15 @@ func newAdopt(c *connection) *cobra.Command {
 	flags.StringVar(&f.request.Secret, "to-secret", "", "Secret that the clients move to. Defaults to NAME-db.")
 	flags.StringVar(&f.request.TargetNamespace, "target-namespace", "", "Namespace of the clients, if they read a copy of the owner's Secret outside the Cluster's namespace.")
 	flags.StringVar(&f.request.Copy, "from-secret", "", "Name of that copy. Defaults to the name of the owner's Secret.")
-	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new PostgreSQL roles.")
+	flags.StringSliceVar(&f.logins, "logins", []string{"blue", "green"}, "Names of the two new logins. For secret/NAME, the default is NAME_blue,NAME_green, with the value of --name.")
 	flags.BoolVar(&f.request.Prepare, "prepare", false, "Stop once the new Secret holds a login, so that you can move the clients yourself or in Git.")
-	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "After an adoption, reject the owner with a pg_hba rule, or with NOLOGIN if the Cluster cannot be edited. Refuses while it has sessions, or anything references its Secret.")
+	flags.BoolVar(&f.request.DisableOldLogin, "disable-old-login", false, "After an adoption, reject the owner with a pg_hba rule, or with NOLOGIN if the Cluster cannot be edited. For secret/NAME, use NOLOGIN or ACCOUNT LOCK. Refuses while it has sessions, or anything references its Secret.")
 	flags.StringVar(&f.dryRun, "dry-run", "none", `Must be "none" or "server". With "server", run all checks, print the plan and change nothing.`)
 	flags.Lookup("dry-run").NoOptDefVal = "server"
 	flags.StringVarP(&f.output, "output", "o", "", `With --dry-run, "yaml" prints the objects and patches, and needs no permission to write them.`)
 	flags.BoolVarP(&f.yes, "yes", "y", false, "Skip the confirmation prompt.")
 	flags.DurationVar(&f.timeout, "timeout", 15*time.Minute, "Time limit for the changes.")
+	f.external.add(flags)
 	return cmd
 }
 
@@ -86,12 +99,15 @@ var (
 
 func (f *adoptFlags) parse(args []string) error {
 	r := &f.request
-	match := clusterArgument.FindStringSubmatch(strings.Join(args, " "))
-	if match == nil {
-		return usage("expected one argument, cluster/NAME")
+	if err := f.parseSubject(strings.Join(args, " ")); err != nil {
+		return err
 	}
-	if r.Cluster = match[1]; r.Secret == "" {
+	if r.Secret == "" {
 		r.Secret = r.Cluster + "-db"
+	}
+	if f.logins == nil {
+		defaults := defaultLogins(*r)
+		f.logins = defaults[:]
 	}
 	every, err := model.ParseDuration(r.Every)
 	invalidLogin := slices.ContainsFunc(f.logins, func(name string) bool { return !loginName.MatchString(name) })
@@ -112,6 +128,8 @@ func (f *adoptFlags) parse(args []string) error {
 		return usage("--dry-run must be server or none, not %q", f.dryRun)
 	case f.output != "" && (f.output != "yaml" || f.dryRun == "none"):
 		return usage("--output must be yaml, and requires --dry-run")
+	case r.PrintsSQL() && f.dryRun != "none":
+		return usage("--print-sql cannot be used with --dry-run, because the SQL needs the applier's Secret")
 	case f.timeout <= 0:
 		return usage("--timeout must be positive")
 	case r.Copy != "" && r.TargetNamespace == "":
@@ -121,9 +139,38 @@ func (f *adoptFlags) parse(args []string) error {
 	return checkTargetNamespace(r.TargetNamespace)
 }
 
-// adoptCommand suggests another run for the same Cluster, Secret and logins.
+func (f *adoptFlags) parseSubject(argument string) (err error) {
+	r := &f.request
+	if match := secretArgument.FindStringSubmatch(argument); match != nil {
+		r.Cluster, r.External, err = f.external.parse(match[1])
+		return err
+	}
+	match := clusterArgument.FindStringSubmatch(argument)
+	if match == nil {
+		return usage("expected one argument, cluster/NAME or secret/NAME")
+	}
+	if given := f.external.server.Given(); given != "" {
+		return usage("--%s is only for secret/NAME", given)
+	}
+	r.Cluster = match[1]
+	return nil
+}
+
+// defaultLogins are distinctive for an external server, which may have other databases.
+func defaultLogins(r adopt.Request) [2]string {
+	if r.External == nil {
+		return [2]string{"blue", "green"}
+	}
+	prefix := strings.ReplaceAll(r.Cluster, "-", "_")
+	return [2]string{prefix + "_blue", prefix + "_green"}
+}
+
+// adoptCommand suggests another run for the same database, Secret and logins.
 func adoptCommand(c *client, r adopt.Request, flags ...string) string {
 	words := append([]string{"adopt", "cluster/" + r.Cluster}, flags...)
+	if r.External != nil {
+		words[1] = "secret/" + r.External.Secret
+	}
 	if r.Secret != r.Cluster+"-db" {
 		words = append(words, "--to-secret", r.Secret)
 	}
@@ -133,7 +180,7 @@ func adoptCommand(c *client, r adopt.Request, flags ...string) string {
 	if r.Copy != "" {
 		words = append(words, "--from-secret", r.Copy)
 	}
-	if r.Logins != [2]string{"blue", "green"} {
+	if r.Logins != defaultLogins(r) {
 		words = append(words, "--logins", strings.Join(r.Logins[:], ","))
 	}
 	return c.call("").command(words...)

@@ -27,10 +27,17 @@ type adoption struct {
 
 func (f *adoptFlags) run(ctx context.Context, c *client, t terminal) error {
 	a := &adoption{adoptFlags: f, client: c, terminal: t}
+	if err := a.newAdopter(); err != nil {
+		return err
+	}
+	defer a.adopter.Close(ctx)
 	if err := a.makePlan(ctx); err != nil {
 		return err
 	}
 	a.printPlan()
+	if a.request.PrintsSQL() {
+		return a.printSQL(ctx)
+	}
 	closing := a.closingLines()
 	switch {
 	case len(a.plan.Steps) == 0:
@@ -58,7 +65,7 @@ func (a *adoption) say(lines ...string) {
 	}
 }
 
-func (a *adoption) makePlan(ctx context.Context) (err error) {
+func (a *adoption) newAdopter() (err error) {
 	a.request.Namespace = a.client.namespace
 	if a.request.TargetNamespace == a.client.namespace {
 		a.request.TargetNamespace, a.request.Copy = "", ""
@@ -66,6 +73,10 @@ func (a *adoption) makePlan(ctx context.Context) (err error) {
 	if a.adopter, err = adopt.New(a.client.config, a.request, func(line string) { a.say(line) }); err != nil {
 		return other("", "preparing the connection: %w", err)
 	}
+	return nil
+}
+
+func (a *adoption) makePlan(ctx context.Context) (err error) {
 	if a.plan, err = a.adopter.Plan(ctx); err != nil {
 		return &failure{err: err, code: a.client.call("").failed(err).code, hint: nothingChanged}
 	}
@@ -102,6 +113,9 @@ func (a *adoption) closingLines() []string {
 
 func (a *adoption) managedFailure() error {
 	advice := "Deploy the roles, run with --prepare, deploy the Secret's name, and run this command again. --dry-run -o yaml prints all objects for Kustomize."
+	if a.plan.External != nil {
+		advice = "Run with --prepare, deploy the Secret's name, and run this command again. --dry-run -o yaml prints all objects for Kustomize."
+	}
 	if a.plan.DisableOldLogin {
 		advice = "Deploy the rule, and run this command again."
 	}
@@ -110,6 +124,9 @@ func (a *adoption) managedFailure() error {
 
 // execute checks the plan with the server, has it confirmed and applies it.
 func (a *adoption) execute(ctx context.Context) (conclusion string, err error) {
+	if err := a.readAdministrator(ctx); err != nil {
+		return "", err
+	}
 	if err := preflightFailure(a.client, a.adopter.Preflight(ctx, a.plan), a.adopter.Progress); err != nil {
 		return "", err
 	}
@@ -212,5 +229,5 @@ func (a *adoption) outcome(plan *adopt.Plan) string {
 	case !plan.OldLoginEnabled():
 		return fmt.Sprintf("The rotation of %s is set to every %s.", r.Target().Describe(), r.Every)
 	}
-	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(a.client, r, "--disable-old-login"))
+	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(a.client, r, append(a.external.given(), "--disable-old-login")...))
 }

@@ -19,14 +19,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mintlog/mintlog/cmd/internal/database"
 	"github.com/mintlog/mintlog/cmd/internal/plugin/login"
 	"github.com/mintlog/mintlog/mint/api/v1alpha1"
 )
 
 const (
-	tlsVerify  = "verify-full"
-	tlsRequire = "require"
-	tlsDisable = "disable"
+	tlsVerify  = database.VerifyTLS
+	tlsRequire = database.RequireTLS
+	tlsDisable = database.DisableTLS
 )
 
 var (
@@ -139,20 +140,24 @@ func (f *loginFlags) Account(spec v1alpha1.CredentialSpec) (*login.Account, erro
 }
 
 func (f *loginFlags) tlsConfig(host string) (*tls.Config, error) {
-	if f.tlsMode == tlsDisable {
-		return nil, nil
+	ca, err := f.readCA()
+	if err != nil {
+		return nil, err
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: cmp.Or(f.tlsName, host), InsecureSkipVerify: f.tlsMode == tlsRequire}
+	return database.TLSConfig(f.tlsMode, cmp.Or(f.tlsName, host), ca)
+}
+
+// readCA returns nil without --tls-ca.
+func (f *loginFlags) readCA() ([]byte, error) {
 	if f.tlsCA == "" {
-		return config, nil
+		return nil, nil
 	}
 	pem, err := os.ReadFile(f.tlsCA)
 	if err != nil {
 		return nil, fmt.Errorf("reading --tls-ca: %w", err)
 	}
-	config.RootCAs = x509.NewCertPool()
-	if !config.RootCAs.AppendCertsFromPEM(pem) {
+	if !x509.NewCertPool().AppendCertsFromPEM(pem) {
 		return nil, fmt.Errorf("--tls-ca %s must contain a PEM certificate", f.tlsCA)
 	}
-	return config, nil
+	return pem, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mintlog/mintlog/cmd/internal/cli"
+	"github.com/mintlog/mintlog/cmd/internal/database"
 	"github.com/mintlog/mintlog/cmd/internal/plugin/adopt"
 	"github.com/mintlog/mintlog/cmd/internal/plugin/login"
 	"github.com/mintlog/mintlog/cmd/printable"
@@ -58,6 +60,7 @@ The Secret and its workloads can be in another namespace or cluster: see
 --target-namespace and --target-context. It holds the password in plaintext.`
 
 type switchFlags struct {
+	hasApplier           bool // the credentials' kind has no operator
 	options              rotation.Options
 	login                loginFlags
 	target               targetFlags
@@ -214,6 +217,7 @@ func (s *switchFlags) checkQuietPeriod(given bool) error {
 }
 
 func (s *switchFlags) openEngine(kind, format string) (switching.Engine, error) {
+	s.hasApplier = slices.Contains(slices.Collect(maps.Values(database.Kinds)), kind)
 	account, err := s.login.Account(v1alpha1.CredentialSpec{Application: v1alpha1.ApplicationReference{Kind: kind}, Format: format})
 	if err != nil {
 		return nil, invalidLoginFlags(err)
@@ -277,7 +281,11 @@ func (s *switchFlags) explain(ctx context.Context, c *client, err error, hint st
 	}
 	podHoldsLogin := errors.Is(err, rotation.ErrInUse) && errors.Is(err, rotation.ErrInvalid)
 	unlisted := errors.Is(err, rotation.ErrUnlistedClient) || podHoldsLogin && len(s.restart) == 0
-	if unlisted && s.ifOlder != "" && s.options.TargetConfig == nil {
+	switch scheduled := s.ifOlder != "" && s.options.TargetConfig == nil; {
+	case !unlisted, !scheduled:
+	case s.hasApplier:
+		f.hint += "\nIf adopt created this schedule, add the workload by running the same adopt secret/NAME command again."
+	default:
 		cluster, first, _ := strings.Cut(s.options.Credentials[0], ".")
 		_, second, _ := strings.Cut(s.options.Credentials[1], ".")
 		request := adopt.Request{Cluster: cluster, Secret: s.options.Secret, TargetNamespace: s.target.namespace, Logins: [2]string{roleOf(first), roleOf(second)}}

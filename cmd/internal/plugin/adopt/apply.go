@@ -38,6 +38,8 @@ func (a *Adopter) Preflight(ctx context.Context, p *Plan) (refusals []error) {
 			if step.object.GetKind() == "RoleBinding" && apierrors.IsNotFound(err) { // a dry run has not stored the Role
 				err = nil
 			}
+		case administer:
+			err = a.tryStatements(ctx, p)
 		case awaitLogins:
 			err = a.authorizeLogins(ctx, "get", "")
 		case fillSecret, copyKeys:
@@ -132,6 +134,10 @@ func (a *Adopter) take(ctx context.Context, p *Plan, step Step) error {
 	case execute:
 		_, err := a.psql(ctx, step.sql)
 		return err
+	case administer:
+		return a.runStatements(ctx, p.statements)
+	case awaitNewLogin:
+		return a.poll(ctx, a.pendingNewLogin)
 	case fillSecret:
 		err := rotation.Switch(ctx, a.config, rotation.Options{
 			Namespace: a.Namespace, Credentials: a.credentials(), Secret: a.Secret, TargetNamespace: a.TargetNamespace,
@@ -218,7 +224,12 @@ func (a *Adopter) pendingLogins(ctx context.Context) (string, error) {
 			return fmt.Sprintf("%s is not served yet (see the status of accountset/%s)", name, a.Cluster), nil
 		case err != nil:
 			return "", err
-		case c.Status.Engine == nil || c.Status.Engine.State != v1alpha1.EngineApplied:
+		case c.Status.Engine != nil && c.Status.Engine.State == v1alpha1.EngineApplied:
+		case c.Status.Engine != nil && a.External != nil:
+			return name + ": " + c.Status.Engine.Message, nil
+		case a.External != nil:
+			return fmt.Sprintf("%s has no engine status (see the status of accountset/%s)", name, a.Cluster), nil
+		default:
 			return "CloudNativePG has not applied the password of " + name, nil
 		}
 	}
@@ -230,7 +241,7 @@ func (a *Adopter) pendingMove(ctx context.Context, p *Plan, workload *object) (s
 	if err != nil {
 		return "", err
 	}
-	clients, err := findClients(objects, p.state.cluster.GetUID())
+	clients, err := findClients(objects, p.state.databaseUID())
 	if err != nil {
 		return "", err
 	}

@@ -59,7 +59,7 @@ func findClients(objects []*object, database types.UID) ([]client, error) {
 			root = byUID[owner.UID]
 			owner = metav1.GetControllerOf(root)
 		}
-		ofDatabase := owner != nil && owner.UID == database
+		ofDatabase := owner != nil && database != "" && owner.UID == database
 		oldRevision := o.GetKind() == "ReplicaSet" && root.GetKind() == "Deployment" && number(o, "spec", "replicas") == 0
 		if ofDatabase || oldRevision || hasEnded(o) {
 			continue

@@ -54,7 +54,7 @@ func (p primary) psql(t *testing.T, statements string) []byte {
 
 func (p primary) roles(t *testing.T) (roles map[string]databaseRole) {
 	t.Helper()
-	require.NoError(t, json.Unmarshal(p.psql(t, rolesQuery), &roles))
+	require.NoError(t, json.Unmarshal(p.psql(t, rolesQuery(rejectedByRule)), &roles))
 	return roles
 }
 

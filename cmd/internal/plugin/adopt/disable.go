@@ -45,10 +45,24 @@ func (p *Plan) usesNoLogin() bool {
 	return !present && !editable && !declared.Login
 }
 
+func (p *Plan) subject() string {
+	if p.External != nil {
+		return "database"
+	}
+	return "Cluster"
+}
+
+func (p *Plan) sessionList() string {
+	if p.state.isMySQL() {
+		return "SHOW PROCESSLIST"
+	}
+	return "pg_stat_activity"
+}
+
 func (p *Plan) planDisabling() {
 	owner, old := p.cluster.owner, p.oldSecret()
 	if !holdsLogin(p.state.target) {
-		p.obstacle("secret/%s holds no login: adopt the Cluster first", p.Secret)
+		p.obstacle("secret/%s holds no login: adopt the %s first", p.Secret, p.subject())
 	}
 	for _, c := range p.clients {
 		if c.reads(old) {
@@ -61,10 +75,14 @@ func (p *Plan) planDisabling() {
 		return
 	}
 	if sessions := p.state.roles[owner].Sessions; sessions > 0 {
-		p.obstacle("%s has open sessions (%d): find their clients in pg_stat_activity", owner, sessions)
+		p.obstacle("%s has open sessions (%d): find their clients in %s", owner, sessions, p.sessionList())
 	}
 	if p.state.target != nil && annotation.Copied(p.state.owner.Annotations) && !annotation.Copied(p.state.target.Annotations) {
 		p.obstacle("secret/%s is copied to other namespaces and secret/%s is not, so clients there would lose their login: move them, or remove the annotation that allows the copies", p.cluster.ownerSecret, p.Secret)
+	}
+	if p.External != nil {
+		p.planExternalDisabling()
+		return
 	}
 	if p.usesNoLogin() {
 		p.add(Step{action: execute, sql: "ALTER ROLE " + identifier(owner) + " NOLOGIN;"}, "Disable the login %s, with ALTER ROLE NOLOGIN", owner)

@@ -16,7 +16,7 @@ const strictFlag = "--strict"
 
 // readConfigMaps reads those that the clients of the two Secrets reference. It leaves out those that the caller may not read.
 func (a *Adopter) readConfigMaps(ctx context.Context, s *State) error {
-	clients, err := findClients(slices.Concat(s.objects, s.targetObjects), s.cluster.GetUID())
+	clients, err := findClients(slices.Concat(s.objects, s.targetObjects), s.databaseUID())
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (s *State) readConfigMap(source consumer.Source) (consumer.Data, bool) {
 
 // doubts returns those that would stop switch --strict once the plan is applied.
 func (p *Plan) doubts() []consumer.Doubt {
-	rules := consumer.Rules{Usernames: p.Logins[:], Application: p.Cluster, Kind: "Postgres"}
+	rules := consumer.Rules{Usernames: p.Logins[:], Application: p.Cluster, Kind: p.state.kind()}
 	held := consumer.Login{Username: p.Logins[0], Password: "a-minted-password"}
 	data := consumer.Data{}
 	var doubts []consumer.Doubt

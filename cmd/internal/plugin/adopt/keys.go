@@ -31,7 +31,7 @@ func holdsLogin(secret *corev1.Secret) bool { return len(dataOf(secret)[password
 
 // sourceKeys returns each key that the clients read now, with another login in place of the owner's.
 func (p *Plan) sourceKeys(next consumer.Login) consumer.Keys {
-	return rewrittenKeys(p.state.source, consumer.Data(p.state.owner.Data).Login(), next)
+	return rewrittenKeys(p.state.source, p.state.ownerLogin(), next)
 }
 
 // rewrittenKeys returns every key of a Secret, including those that it declares unrelated.

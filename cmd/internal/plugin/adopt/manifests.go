@@ -12,7 +12,7 @@ import (
 	"github.com/mintlog/mintlog/mint/accountsecret"
 )
 
-// Manifests returns the plan's objects, followed by a Kustomize component with its patches. It omits the target Secret,
+// Manifests returns the plan's objects, followed by a Kustomize component with its patches. It omits the Secrets,
 // which a GitOps tool must not manage.
 func (p *Plan) Manifests() (string, error) {
 	var documents, patches []any
@@ -25,7 +25,9 @@ func (p *Plan) Manifests() (string, error) {
 			}
 			documents = append(documents, objects...)
 		case create, merge:
-			documents = append(documents, step.object.Object)
+			if step.object.GetKind() != "Secret" {
+				documents = append(documents, step.object.Object)
+			}
 		case patch:
 			operations, err := yaml.Marshal(guarded(step.operations))
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -22,7 +23,9 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/streaming/pkg/httpstream"
 
+	"github.com/mintlog/mintlog/cmd/internal/database"
 	"github.com/mintlog/mintlog/internal/accountset"
+	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
 )
@@ -31,6 +34,7 @@ var resources = map[string]schema.GroupVersionResource{
 	"Pod":                   {Version: "v1", Resource: "pods"},
 	"PodTemplate":           {Version: "v1", Resource: "podtemplates"},
 	"ReplicationController": {Version: "v1", Resource: "replicationcontrollers"},
+	"Secret":                {Version: "v1", Resource: "secrets"},
 	"ServiceAccount":        {Version: "v1", Resource: "serviceaccounts"},
 	"Deployment":            {Group: "apps", Version: "v1", Resource: "deployments"},
 	"StatefulSet":           {Group: "apps", Version: "v1", Resource: "statefulsets"},
@@ -53,7 +57,11 @@ var clientKinds = []string{"Pod", "Job", "ReplicaSet", "ReplicationController", 
 type Adopter struct {
 	Request
 	Progress func(line string)
+	// Administrator runs the SQL of an External database. It is never stored.
+	Administrator consumer.Login
 
+	server  *database.Server // of an External database, once it is reached
+	tunnel  string           // the name of the pod through which it is reached, if any
 	config  *rest.Config
 	typed   kubernetes.Interface
 	dynamic dynamic.Interface
@@ -97,21 +105,18 @@ func (a *Adopter) Plan(ctx context.Context) (*Plan, error) {
 
 func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	s = &State{}
-	if s.cluster, err = a.resource("Cluster").Get(ctx, a.Cluster, metav1.GetOptions{}); err != nil {
-		return nil, fmt.Errorf("reading the CloudNativePG Cluster %s: %w", a.Cluster, err)
-	}
-	c, err := readCluster(s.cluster)
+	ownerSecret, err := a.findOwnerSecret(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if s.owner, err = a.typed.CoreV1().Secrets(a.Namespace).Get(ctx, c.ownerSecret, metav1.GetOptions{}); err != nil {
+	if s.owner, err = a.typed.CoreV1().Secrets(a.Namespace).Get(ctx, ownerSecret, metav1.GetOptions{}); err != nil {
 		return nil, fmt.Errorf("reading the owner's Secret: %w", err)
 	}
 	s.source = s.owner
 	if s.target, err = a.readClientSecret(ctx, a.Secret); err != nil {
 		return nil, err
 	}
-	if err := a.observeTargetNamespace(ctx, s, c); err != nil {
+	if err := a.observeTargetNamespace(ctx, s); err != nil {
 		return nil, err
 	}
 	if err := a.observeInstallation(ctx, s); err != nil {
@@ -127,9 +132,24 @@ func (a *Adopter) observe(ctx context.Context) (s *State, err error) {
 	if s.denied, err = a.readDenials(ctx); err != nil {
 		return nil, err
 	}
+	if a.External != nil {
+		return s, a.observeServer(ctx, s)
+	}
 	s.poolers, s.poolersError = a.list(ctx, a.Namespace, "Pooler")
 	s.roles, err = a.readRoles(ctx)
 	return s, err
+}
+
+// findOwnerSecret also reads the Cluster, if there is one.
+func (a *Adopter) findOwnerSecret(ctx context.Context, s *State) (name string, err error) {
+	if a.External != nil {
+		return a.External.Secret, nil
+	}
+	if s.cluster, err = a.resource("Cluster").Get(ctx, a.Cluster, metav1.GetOptions{}); err != nil {
+		return "", fmt.Errorf("reading the CloudNativePG Cluster %s: %w", a.Cluster, err)
+	}
+	c, err := readCluster(s.cluster)
+	return c.ownerSecret, err
 }
 
 func (a *Adopter) observeInstallation(ctx context.Context, s *State) (err error) {
@@ -140,7 +160,9 @@ func (a *Adopter) observeInstallation(ctx context.Context, s *State) (err error)
 	if err != nil && !apierrors.IsNotFound(err) {
 		return err
 	}
-	s.servesPostgres = slices.ContainsFunc(definitions, func(d *object) bool { return text(d, "spec", "application", "kind") == "Postgres" })
+	for _, definition := range definitions {
+		s.kinds = append(s.kinds, text(definition, "spec", "application", "kind"))
+	}
 	if s.mintServer, err = installation.In(a.typed, s.identities.Namespace).RunningAs(ctx, s.identities.Mint); err != nil {
 		return fmt.Errorf("cannot find mintlog's image: %w", err)
 	}
@@ -148,7 +170,7 @@ func (a *Adopter) observeInstallation(ctx context.Context, s *State) (err error)
 }
 
 func (a *Adopter) readRoles(ctx context.Context) (roles map[string]databaseRole, err error) {
-	out, err := a.psql(ctx, rolesQuery)
+	out, err := a.psql(ctx, rolesQuery(rejectedByRule))
 	if err != nil {
 		return nil, err
 	}
@@ -165,28 +187,36 @@ func (a *Adopter) psql(ctx context.Context, sql string) ([]byte, error) {
 	if primary == "" {
 		return nil, errors.New("the Cluster has no primary")
 	}
-	address := a.typed.CoreV1().RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(primary).SubResource("exec").
-		VersionedParams(&corev1.PodExecOptions{Container: "postgres", Command: psqlCommand, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
+	var stdout bytes.Buffer
+	if err := a.exec(ctx, primary, "postgres", psqlCommand, strings.NewReader(sql), &stdout); err != nil {
+		return nil, err
+	}
+	return stdout.Bytes(), nil
+}
+
+func (a *Adopter) exec(ctx context.Context, pod, container string, command []string, in io.Reader, out io.Writer) error {
+	address := a.typed.CoreV1().RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(pod).SubResource("exec").
+		VersionedParams(&corev1.PodExecOptions{Container: container, Command: command, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
 	websocket, err := remotecommand.NewWebSocketExecutor(a.config, http.MethodGet, address.String())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	spdy, err := remotecommand.NewSPDYExecutor(a.config, http.MethodPost, address)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	executor, err := remotecommand.NewFallbackExecutor(websocket, spdy, func(err error) bool {
 		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var stdout, stderr bytes.Buffer
-	if err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: strings.NewReader(sql), Stdout: &stdout, Stderr: &stderr}); err != nil {
+	var stderr bytes.Buffer
+	if err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: in, Stdout: out, Stderr: &stderr}); err != nil {
 		if ctx.Err() != nil { // the streams may still be written
-			return nil, ctx.Err()
+			return ctx.Err()
 		}
-		return nil, fmt.Errorf("running psql in pod/%s: %w %s", primary, err, bytes.TrimSpace(stderr.Bytes()))
+		return fmt.Errorf("running %s in pod/%s: %w %s", command[0], pod, err, bytes.TrimSpace(stderr.Bytes()))
 	}
-	return stdout.Bytes(), nil
+	return nil
 }

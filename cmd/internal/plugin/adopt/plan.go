@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/mintlog/mintlog/cmd/internal/gitops"
 	"github.com/mintlog/mintlog/internal/accountset"
 	"github.com/mintlog/mintlog/internal/annotation"
@@ -21,12 +23,14 @@ const (
 	merge                       // send object as a strategic merge patch
 	setAnnotation               // send object, which has only an annotation, as a merge patch
 	patch                       // apply operations to object
-	awaitLogins                 // wait until PostgreSQL has both logins
+	awaitLogins                 // wait until the database has both logins
 	execute                     // run sql on the primary
 	fillSecret                  // switch, unless the Secret holds a valid login
 	copyKeys                    // give the Secret the other keys of the owner's
 	runTrial                    // run a Job from the CronJob
 	awaitRollout                // wait until no pod of object reads the owner's Secret
+	administer                  // run the plan's statements as the administrator of an External database
+	awaitNewLogin               // wait until the login in the Secret works
 	awaitNoLogin                // wait until the owner cannot log in
 )
 
@@ -70,17 +74,26 @@ type Plan struct {
 	Notes     []string
 	Warnings  []string // the consequences of omitted steps
 
-	state     *State
-	cluster   cluster
-	clients   []client // in the namespace of the target Secret
-	neighbors []client // in the namespace of the Cluster. Without a TargetNamespace, they are the clients
-	accounts  []string // the namespace's new grant, or nil
+	state      *State
+	cluster    cluster
+	clients    []client // in the namespace of the target Secret
+	neighbors  []client // in the namespace of the Cluster. Without a TargetNamespace, they are the clients
+	accounts   []string // the namespace's new grant, or nil
+	statements []string // for the administrator of an External database
 }
 
 // NewPlan makes no requests.
-func NewPlan(r Request, s *State) (p *Plan, err error) {
+func NewPlan(r Request, s *State) (*Plan, error) {
+	p, err := newFullPlan(r, s)
+	if err == nil && r.PrintsSQL() {
+		p.keepStepsBeforeSQL()
+	}
+	return p, err
+}
+
+func newFullPlan(r Request, s *State) (p *Plan, err error) {
 	p = &Plan{Request: r, state: s}
-	if p.cluster, err = readCluster(s.cluster); err != nil {
+	if p.cluster, err = s.readDatabase(); err != nil {
 		return nil, err
 	}
 	if err := p.findClients(); err != nil {
@@ -114,21 +127,33 @@ func NewPlan(r Request, s *State) (p *Plan, err error) {
 		p.planDisabling()
 		return p, nil
 	}
-	if err := p.planGrant(); err != nil {
+	planLogins := p.planClusterLogins
+	if r.External != nil {
+		planLogins = p.planExternalLogins
+	}
+	if err := planLogins(); err != nil {
 		return nil, err
 	}
-	p.planAccountSet()
-	if err := p.planRoles(); err != nil {
-		return nil, err
-	}
-	p.checkAccessRules()
-	p.noteDefaultDatabase()
 	p.planSecret()
 	p.planKeys()
+	p.planLoginCheck()
 	if r.Prepare {
 		return p, nil
 	}
 	return p, p.planRotation(p.checkClients())
+}
+
+func (p *Plan) planClusterLogins() error {
+	if err := p.planGrant(); err != nil {
+		return err
+	}
+	p.planAccountSet()
+	if err := p.planRoles(); err != nil {
+		return err
+	}
+	p.checkAccessRules()
+	p.noteDefaultDatabase()
+	return nil
 }
 
 // checkManagedOwner names the clients of a second Secret with the owner's password, which are not moved.
@@ -193,9 +218,22 @@ func (p *Plan) patch(o *object, operations []operation, format string, args ...a
 	p.add(Step{action: patch, object: o, operations: operations}, format, args...)
 }
 
+// planObject creates or updates an object that the command owns. Its labels say so.
+func (p *Plan) planObject(want, have *object, purpose string) {
+	switch {
+	case have == nil:
+		p.add(Step{action: create, object: want}, "Create %s%s", describe(want), purpose)
+	case !labels.SelectorFromSet(want.GetLabels()).Matches(labels.Set(have.GetLabels())):
+		p.obstacle("%s exists, and was not created by this command: delete it first", describe(have))
+	case !includes(have.Object, want.Object):
+		p.willChange(have)
+		p.add(Step{action: merge, object: want}, "Update %s%s", describe(want), purpose)
+	}
+}
+
 func (p *Plan) planGrant() (err error) {
-	if !p.state.servesPostgres {
-		p.obstacle("the kind Postgres is not installed: set the chart value definitions.postgres=true")
+	if kind := p.state.kind(); !slices.Contains(p.state.kinds, kind) {
+		p.obstacle("the kind %s is not installed: set the chart value definitions.%s=true", kind, strings.ToLower(kind[:1])+kind[1:])
 	}
 	if p.accounts, err = p.accountsToGrant(p.state.objects); p.accounts == nil {
 		return err
@@ -208,7 +246,7 @@ func (p *Plan) planGrant() (err error) {
 }
 
 func (p *Plan) newAccountSet() *accountset.AccountSet {
-	return accountset.New(p.Namespace, p.Cluster, "Postgres", p.Logins[:]...)
+	return accountset.New(p.Namespace, p.Cluster, p.state.kind(), p.Logins[:]...)
 }
 
 func (p *Plan) planAccountSet() {
@@ -219,7 +257,7 @@ func (p *Plan) planAccountSet() {
 	}
 	have := accountset.FromUnstructured(existing).Spec
 	if have.Kind != want.Spec.Kind {
-		p.obstacle("%s must be of kind Postgres, not %s", describe(existing), have.Kind)
+		p.obstacle("%s must be of kind %s, not %s", describe(existing), want.Spec.Kind, have.Kind)
 	}
 	var operations []operation
 	for _, login := range p.Logins {
@@ -341,15 +379,7 @@ func (p *Plan) planSchedule(restarted []*object, hasClients bool) error {
 			schedule, timeZone := p.timing()
 			purpose = fmt.Sprintf(", which runs at %q (%s) and rotates every %s with the image %s", schedule, cmp.Or(timeZone, "local time"), p.Every, p.state.mintServer.Image())
 		}
-		switch have := findIn(existing, want.GetKind(), want.GetName()); {
-		case have == nil:
-			p.add(Step{action: create, object: want}, "Create %s%s", describe(want), purpose)
-		case have.GetLabels()[annotation.RotatesLabel] != want.GetLabels()[annotation.RotatesLabel]:
-			p.obstacle("%s exists, and was not created by this command: delete it first", describe(have))
-		case !includes(have.Object, want.Object):
-			p.willChange(have)
-			p.add(Step{action: merge, object: want}, "Update %s%s", describe(want), purpose)
-		}
+		p.planObject(want, findIn(existing, want.GetKind(), want.GetName()), purpose)
 	}
 	for _, secret := range p.state.mintServer.Pod.ImagePullSecrets {
 		p.Notes = append(p.Notes, fmt.Sprintf("the CronJob needs the image pull Secret %s in %s", secret.Name, p.Namespace))

@@ -233,7 +233,7 @@ func TestObstacles(t *testing.T) {
 		"pg_hba for members":     {inCluster(`{postgresql: {pg_hba: ["hostssl app +app all md5"]}}`), ""},
 		"replication":            {func(w *world) { w.roles["app"] = databaseRole{Replication: true} }, "REPLICATION"},
 		"no owner":               {func(w *world) { delete(w.roles, "app") }, "is not a role"},
-		"no kind":                {func(w *world) { w.servesPostgres = false }, "definitions.postgres=true"},
+		"no kind":                {func(w *world) { w.kinds = nil }, "definitions.postgres=true"},
 		"another kind":           {func(w *world) { w.add("{kind: AccountSet, metadata: {name: orders}, spec: {kind: MariaDB}}") }, "must be of kind Postgres"},
 		"another CronJob":        {func(w *world) { w.addClient("CronJob", "orders-rotation", "{}") }, "was not created by this command"},
 		"another Secret":         {func(w *world) { w.target = &corev1.Secret{Data: map[string][]byte{"password": {1}}} }, "holds other data"},

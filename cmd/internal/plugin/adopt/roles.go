@@ -42,9 +42,7 @@ func (p *Plan) planRoles() error {
 		}
 		statements, settings = append(statements, sql...), append(settings, names...)
 	}
-	if roles[owner].Replication {
-		p.obstacle("the role %s has the REPLICATION attribute, which its members do not inherit", owner)
-	}
+	p.checkReplication()
 	if len(operations) > 0 {
 		if managed := p.cluster.Spec.Managed; managed == nil {
 			operations = slices.Insert(operations, 0, operation{"add", "/spec/managed", map[string]any{"roles": []any{}}})
@@ -59,10 +57,20 @@ func (p *Plan) planRoles() error {
 	if len(statements) > 0 {
 		slices.Sort(settings)
 		p.add(Step{action: execute, sql: strings.Join(statements, "\n")}, "Make the logins act as %s, with ALTER ROLE SET %s", owner, strings.Join(slices.Compact(settings), ", "))
-		p.note("under SET role, a client cannot see or cancel its other sessions, a migration must name %s and not its own username, "+
-			"and a later ALTER ROLE %[1]s SET does not reach the logins", owner)
+		p.noteSetRole()
 	}
 	return nil
+}
+
+func (p *Plan) noteSetRole() {
+	p.note("under SET role, a client cannot see or cancel its other sessions, a migration must name %s and not its own username, "+
+		"and a later ALTER ROLE %[1]s SET does not reach the logins", p.cluster.owner)
+}
+
+func (p *Plan) checkReplication() {
+	if owner := p.cluster.owner; p.state.roles[owner].Replication {
+		p.obstacle("the role %s has the REPLICATION attribute, which its members do not inherit", owner)
+	}
 }
 
 // checkAccessRules names the pg_hba rules of the Cluster and its Poolers that treat the logins differently from the owner.

@@ -143,23 +143,19 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	}
 	var caSecret string
 	if p.checksLogins() {
-		caSecret = p.cluster.Status.Certificates.ServerCASecret
-		arguments = append(arguments, "--address="+p.cluster.Status.WriteService, "--database="+p.cluster.database, "--tls-ca=/ca/ca.crt")
+		var connection []string
+		connection, caSecret = p.connectionArguments()
+		arguments = append(arguments, connection...)
+		if caSecret != "" {
+			arguments = append(arguments, "--tls-ca=/ca/ca.crt")
+		}
 		if !strict && p.state.mintServer.IsAtLeast(waitsForSessionsSince) {
 			arguments = append(arguments, "--wait-for-sessions")
 		}
 	}
 	schedule, timeZone := p.timing()
-	parsed, err := template.New("").Funcs(template.FuncMap{"json": func(value any) (string, error) {
-		encoded, err := json.Marshal(value)
-		return string(encoded), err
-	}}).Parse(scheduleTemplate)
-	if err != nil {
-		return nil, err
-	}
-	var rendered strings.Builder
 	pod := p.state.mintServer.Pod
-	err = parsed.Execute(&rendered, map[string]any{
+	objects, err := render(scheduleTemplate, map[string]any{
 		"Name": p.scheduleName(), "Namespace": p.Namespace, "Cluster": p.Cluster, "TargetNamespace": p.TargetNamespace,
 		"Credentials": credentials, "Secret": p.Secret, "Workloads": byResource, "Schedule": schedule, "TimeZone": timeZone,
 		"Image": pod.Containers[0].Image, "PullSecrets": pod.ImagePullSecrets, "Arguments": arguments, "CASecret": caSecret, "Strict": strict,
@@ -167,12 +163,7 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 	if err != nil {
 		return nil, err
 	}
-	var objects []*object
-	for document := range strings.SplitSeq(rendered.String(), "\n---\n") {
-		o := &object{}
-		if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
-			return nil, err
-		}
+	for _, o := range objects {
 		name, rotated := p.scheduleName(), p.Cluster
 		if o.GetNamespace() == "" {
 			o.SetNamespace(p.Namespace)
@@ -181,6 +172,39 @@ func (p *Plan) scheduleObjects(workloads []*object, hasClients bool) ([]*object,
 		}
 		o.SetName(name)
 		o.SetLabels(map[string]string{annotation.RotatesLabel: rotated})
+	}
+	return objects, nil
+}
+
+// connectionArguments say where the CronJob finds the database, and which Secret has its CA, if any.
+func (p *Plan) connectionArguments() (arguments []string, caSecret string) {
+	if p.External == nil {
+		return []string{"--address=" + p.cluster.Status.WriteService, "--database=" + p.cluster.database}, p.cluster.Status.Certificates.ServerCASecret
+	}
+	if len(p.External.CA) > 0 {
+		caSecret = p.applierName()
+	}
+	return p.serverArguments(), caSecret
+}
+
+// render returns the objects of a template of YAML documents.
+func render(manifests string, values map[string]any) (objects []*object, err error) {
+	parsed, err := template.New("").Funcs(template.FuncMap{"json": func(value any) (string, error) {
+		encoded, err := json.Marshal(value)
+		return string(encoded), err
+	}}).Parse(manifests)
+	if err != nil {
+		return nil, err
+	}
+	var rendered strings.Builder
+	if err := parsed.Execute(&rendered, values); err != nil {
+		return nil, err
+	}
+	for document := range strings.SplitSeq(rendered.String(), "\n---\n") {
+		o := &object{}
+		if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
+			return nil, err
+		}
 		objects = append(objects, o)
 	}
 	return objects, nil

@@ -9,6 +9,9 @@ import (
 // that an object has no such file, so they do not depend on who manages it.
 func (p *Plan) SourceEdits() []string {
 	const heading = "Your manifests, Helm chart or Kustomize base must have these edits, or the next deploy undoes them:"
+	if p.DisableOldLogin && p.External != nil {
+		return nil
+	}
 	if p.DisableOldLogin {
 		_, present := p.cluster.rejectPosition()
 		hasNoLogin := !present && !p.OldLoginEnabled()
@@ -17,9 +20,9 @@ func (p *Plan) SourceEdits() []string {
 		}
 		return []string{heading, fmt.Sprintf("  In cluster/%s, before the rules for clients in spec.postgresql.pg_hba:", p.Cluster), "    - " + p.cluster.rejectRule()}
 	}
-	lines := []string{heading, fmt.Sprintf("  In cluster/%s, under spec.managed.roles:", p.Cluster)}
-	for i := range p.Logins {
-		lines = append(lines, "    - "+p.roleEntry(i))
+	lines := []string{heading}
+	if p.External == nil {
+		lines = append(lines, fmt.Sprintf("  In cluster/%s, under spec.managed.roles:", p.Cluster), "    - "+p.roleEntry(0), "    - "+p.roleEntry(1))
 	}
 	var readers []string
 	for _, c := range p.clients {

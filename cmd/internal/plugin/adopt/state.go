@@ -1,4 +1,5 @@
-// Package adopt moves the clients of a CloudNativePG Cluster from its owner's login to scheduled rotation.
+// Package adopt moves the clients of a database from its owner's login to scheduled rotation. The database is a CloudNativePG
+// Cluster, or an External one, for which the plan also starts an applier.
 //
 // It stores no progress. The Adopter reads a State, NewPlan derives the remaining steps from it without any request, and Apply
 // takes them in order. The owner's login keeps working throughout, so a run can stop after any step.
@@ -11,7 +12,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mintlog/mintlog/cmd/internal/database"
 	"github.com/mintlog/mintlog/internal/consumer"
 	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/mint/enrolment"
@@ -20,11 +23,12 @@ import (
 
 // A Request is what the user asked for.
 type Request struct {
-	Namespace, Cluster string
+	Namespace, Cluster string    // Cluster also names the AccountSet and the CronJob
+	External           *External // nil for a CloudNativePG Cluster
 	Secret             string    // the Secret that clients move to
 	TargetNamespace    string    // of Secret and the clients, if it is not Namespace
 	Copy               string    // the copy of the owner's Secret in TargetNamespace, if it has another name
-	Logins             [2]string // PostgreSQL roles
+	Logins             [2]string // usernames
 	Every              string    // the value of switch --if-older
 	Schedule, TimeZone string    // of the CronJob; empty to keep or choose them
 	Prepare            bool      // stop once Secret holds a login
@@ -44,7 +48,8 @@ type object = unstructured.Unstructured
 
 // A State is everything that a plan depends on.
 type State struct {
-	cluster       *object
+	cluster       *object                  // nil for an External database
+	server        *serverState             // nil for a Cluster
 	objects       []*object                // everything with a pod spec, the RBAC objects, the AccountSet and the rotation's ServiceAccount
 	targetObjects []*object                // everything with a pod spec and the RBAC objects of Request.TargetNamespace
 	owner         *corev1.Secret           // the owner's Secret
@@ -56,13 +61,45 @@ type State struct {
 	poolersError  error
 	denied        denials
 
-	identities     enrolment.Identities
-	mintServer     installation.Workload
-	servesPostgres bool
+	identities enrolment.Identities
+	mintServer installation.Workload
+	kinds      []string // that have an ApplicationDefinition
 }
 
 // denials has the permission that the caller lacks for each of these steps, or nil.
 type denials struct{ trial, declaration, rejectRule error }
+
+// databaseUID identifies the controller of the database's own pods, if it has one.
+func (s *State) databaseUID() types.UID {
+	if s.cluster == nil {
+		return ""
+	}
+	return s.cluster.GetUID()
+}
+
+// kind returns that of the AccountSet.
+func (s *State) kind() string {
+	if s.server != nil {
+		return database.Kinds[s.server.Engine]
+	}
+	return "Postgres"
+}
+
+// ownerLogin returns the login that the clients leave.
+func (s *State) ownerLogin() consumer.Login {
+	if s.server != nil {
+		return s.server.oldLogin
+	}
+	return consumer.Data(s.owner.Data).Login()
+}
+
+// readDatabase returns the owner, its database and its Secret. An External database has no other field of a Cluster.
+func (s *State) readDatabase() (cluster, error) {
+	if s.server != nil {
+		return cluster{owner: s.server.oldLogin.Username, database: s.server.Database, ownerSecret: s.owner.Name}, nil
+	}
+	return readCluster(s.cluster)
+}
 
 func (s *State) find(kind, name string) *object { return findIn(s.objects, kind, name) }
 

@@ -58,11 +58,11 @@ func (a *Adopter) readClientSecret(ctx context.Context, name string) (*corev1.Se
 	return secret, err
 }
 
-func (a *Adopter) observeTargetNamespace(ctx context.Context, s *State, c cluster) error {
+func (a *Adopter) observeTargetNamespace(ctx context.Context, s *State) error {
 	if a.TargetNamespace == "" {
 		return nil
 	}
-	copied, err := a.readClientSecret(ctx, cmp.Or(a.Copy, c.ownerSecret))
+	copied, err := a.readClientSecret(ctx, cmp.Or(a.Copy, s.owner.Name))
 	if err != nil {
 		return err
 	}
@@ -72,8 +72,9 @@ func (a *Adopter) observeTargetNamespace(ctx context.Context, s *State, c cluste
 }
 
 func (p *Plan) findClients() (err error) {
-	database := p.state.cluster.GetUID()
+	database := p.state.databaseUID()
 	p.neighbors, err = findClients(p.state.objects, database)
+	p.omitServerPods()
 	p.clients = p.neighbors
 	if err == nil && p.TargetNamespace != "" {
 		p.clients, err = findClients(p.state.targetObjects, database)

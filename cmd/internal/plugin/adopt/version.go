@@ -7,5 +7,6 @@ var (
 	rewritesKeysSince      = version.MajorMinor(0, 6)
 	waitsForSessionsSince  = version.MajorMinor(0, 7)
 	crossesNamespacesSince = version.MajorMinor(0, 7)
+	hasApplierSince        = version.MajorMinor(0, 8)
 	runsStrictlySince      = version.MajorMinor(0, 8)
 )

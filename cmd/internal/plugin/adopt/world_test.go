@@ -39,7 +39,7 @@ func newWorld(t *testing.T) *world {
 		source: &corev1.Secret{Data: map[string][]byte{}},
 		roles:  map[string]databaseRole{"app": {Login: true, ConnectionLimit: -1}},
 
-		identities: enrolment.Usual, servesPostgres: true,
+		identities: enrolment.Usual, kinds: []string{"Postgres"},
 		mintServer: installation.Workload{Pod: corev1.PodSpec{Containers: []corev1.Container{{Image: "ghcr.io/mintlog/mintlog:0.7.0"}}}},
 	}
 	for key, value := range map[string]string{
