@@ -405,8 +405,8 @@ spec:
   validations:
     - expression: 'variables.block.all(k, k in ["format", "accounts", "secretLabels", "valuesPath", "status"])'
       message: "mintlog will not serve this kind: spec.credentials has a field that it does not know. It knows format, accounts, secretLabels, valuesPath and status"
-    - expression: 'variables.format.?kind.orValue("BuiltIn") == "Webhook" || variables.format.?name.orValue("") in ["apr1", "bcrypt", "mysql-native", "plaintext", "scram-sha-256", "sha256", "valkey.sha256"]'
-      message: "mintlog will not serve this kind: spec.credentials.format.name must be apr1, bcrypt, mysql-native, plaintext, scram-sha-256, sha256 or valkey.sha256"
+    - expression: 'variables.format.?kind.orValue("BuiltIn") == "Webhook" || variables.format.?name.orValue("") in ["apr1", "bcrypt", "mysql-native", "mysql.sha2", "plaintext", "scram-sha-256", "sha256", "valkey.sha256"]'
+      message: "mintlog will not serve this kind: spec.credentials.format.name must be apr1, bcrypt, mysql-native, mysql.sha2, plaintext, scram-sha-256, sha256 or valkey.sha256"
     - expression: 'size(variables.accounts) > 0 && variables.accounts.all(a, a.?kind.orValue("") in variables.needs && variables.needs[a.kind].all(f, f in a))'
       message: "mintlog will not serve this kind: each of spec.credentials.accounts needs a kind with its fields: ValuesMap (path), ValuesList (path, nameField), Static (name), Expression (expression) or Webhook (webhook)"
     - expression: 'variables.block.?valuesPath.orValue("_").startsWith("_")'
