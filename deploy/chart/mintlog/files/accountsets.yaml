@@ -60,7 +60,7 @@ spec:
                   additionalProperties: {type: object, default: {}}
             status:
               type: object
-              description: The state that the accounts controller last observed.
+              description: The state that the accounts controller and the applier last observed.
               properties:
                 observedGeneration:
                   type: integer
@@ -69,6 +69,22 @@ spec:
                 accounts:
                   type: integer
                   description: The number of valid accounts that the set declares.
+                passwords:
+                  type: object
+                  description: >-
+                    What the applier has done, by account. Only kinds without an operator have it, and each credential's
+                    status.engine summarizes it.
+                  maxProperties: 4096
+                  additionalProperties:
+                    type: object
+                    required: [id, applied]
+                    properties:
+                      id: {type: string, maxLength: 64, description: The ID of the operation that stored the password.}
+                      revision: {type: integer, format: int64, description: The revision of that operation.}
+                      applied: {type: boolean, description: Whether the database has the password.}
+                      error: {type: string, maxLength: 1024, description: Why the last attempt to set or check it failed.}
+                      unverifiable: {type: boolean, description: The server does not show which password it holds.}
+                      repairedAt: {type: string, format: date-time, description: When the database last held another password.}
                 conditions:
                   type: array
                   description: >-

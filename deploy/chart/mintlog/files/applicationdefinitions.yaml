@@ -106,7 +106,7 @@ spec:
                         name:
                           type: string
                           description: >-
-                            apr1 (htpasswd, nginx auth_basic), bcrypt, mysql-native (MariaDB), plaintext (for engines that
+                            apr1 (htpasswd, nginx auth_basic), bcrypt, mysql-native (MariaDB), mysql.sha2 (MySQL), plaintext (for engines that
                             accept no hash), scram-sha-256 (PostgreSQL), sha256 (ClickHouse) or valkey.sha256 (Valkey). A webhook
                             format uses any other name, which the credential shows.
                         kind:
@@ -253,7 +253,7 @@ spec:
                           description: BuiltIn (the default) or Expression.
                         name:
                           type: string
-                          description: "BuiltIn: clickhouse (Altinity's operator), cloudnative-pg, cloudnative-pg-role or mariadb (mariadb-operator)."
+                          description: "BuiltIn: applier (mintlog's own), clickhouse (Altinity's operator), cloudnative-pg, cloudnative-pg-role or mariadb (mariadb-operator)."
                         object:
                           type: object
                           description: >-

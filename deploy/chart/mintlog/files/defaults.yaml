@@ -20,6 +20,12 @@ definitions:
   postgresRole: false
   # Kind `MariaDB`: mariadb-operator Users.
   mariadb: false
+  # Kind `ExternalPostgres`: roles of a PostgreSQL without an operator, set by mintlog's applier.
+  externalPostgres: false
+  # Kind `ExternalMySQL`: users of a MySQL without an operator, set by mintlog's applier.
+  externalMySQL: false
+  # Kind `ExternalMariaDB`: users of a MariaDB without an operator, set by mintlog's applier.
+  externalMariaDB: false
   # Kind `Htpasswd`: bcrypt hashes.
   htpasswd: false
   # Kind `Plaintext`: stores the password itself in the account Secret.
