@@ -342,7 +342,7 @@ func schema_mintlog_mint_api_v1alpha1_CredentialSpec(ref common.ReferenceCallbac
 					},
 					"format": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The format of the stored password: scram-sha-256, mysql-native, sha256, valkey.sha256, apr1, bcrypt, plaintext, or the name of a webhook format.",
+							Description: "The format of the stored password: scram-sha-256, mysql-native, mysql.sha2, sha256, valkey.sha256, apr1, bcrypt, plaintext, or the name of a webhook format.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
