@@ -12,15 +12,16 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
 
-	"github.com/mintlog/mintlog/store/ledger"
+	"github.com/mintlog/mintlog/internal/accountset"
+	"github.com/mintlog/mintlog/test/framework/applied"
 	"github.com/mintlog/mintlog/test/framework/postgres"
 	"github.com/mintlog/mintlog/test/framework/sandbox"
 	"github.com/mintlog/mintlog/test/framework/sandbox/process"
@@ -36,10 +37,18 @@ const (
 	rotationRow   = "rotation until the new password logs in to PostgreSQL"
 )
 
-// A rotator replaces a role's password and returns the new one once PostgreSQL has it.
-type rotator func(ctx context.Context, role string) (password string, err error)
+// appliedRoles are mintlog's. The applier would set its own password again if Vault changed one.
+var appliedRoles = func() (roles []string) {
+	for n := range rotatedRoles {
+		roles = append(roles, fmt.Sprint("applied", n))
+	}
+	return roles
+}()
 
-// vault alternates between mintlog and Vault, which rotate the same roles of one PostgreSQL.
+// A rotator replaces the password of its nth role, and returns the new login once PostgreSQL has it.
+type rotator func(ctx context.Context, n int) (role, password string, err error)
+
+// vault alternates between mintlog and Vault, which each rotate their own roles of one PostgreSQL.
 func (b *bencher) vault(ctx context.Context) (_ []figure, err error) {
 	program, err := exec.LookPath("vault")
 	if err != nil {
@@ -52,10 +61,7 @@ func (b *bencher) vault(ctx context.Context) (_ []figure, err error) {
 	defer func() { err = errors.Join(err, database.Stop()) }()
 	adminPassword := rand.Text()
 	statements := fmt.Sprintf("CREATE ROLE %s LOGIN SUPERUSER PASSWORD '%s';", rotationAdmin, adminPassword)
-	for _, role := range sandbox.Users(rotatedRoles) {
-		statements += "CREATE ROLE " + role + " LOGIN;"
-	}
-	if _, err := database.Query(ctx, statements); err != nil {
+	if _, err := database.Query(ctx, statements+applied.CreateRoles(sandbox.Users(rotatedRoles))+applied.CreateRoles(appliedRoles)); err != nil {
 		return nil, err
 	}
 	vault, err := startVault(ctx, program, b.path("vault"))
@@ -66,26 +72,59 @@ func (b *bencher) vault(ctx context.Context) (_ []figure, err error) {
 	if err := vault.configure(ctx, database.Address(), adminPassword); err != nil {
 		return nil, err
 	}
-	own, mintlog, err := b.alone(ctx, sandbox.Options{Apiservers: 1}, "rotation", rotatedRoles)
+	own, mintlog, err := b.alone(ctx, sandbox.Options{Apiservers: 1}, "rotation", 1)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, own.sandbox.Stop()) }()
-	admin, err := connectPostgres(ctx, database.Address(), rotationAdmin, adminPassword)
+	credentials, err := applied.Declare(ctx, own.sandbox, "applied", appliedRoles...)
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close(ctx)
-	changes, err := own.admin.CoreV1().Secrets(sandbox.TenantAcme).Watch(ctx, metav1.ListOptions{ResourceVersion: "0"})
+	applier, err := applied.Start(ctx, own.sandbox, database, appliedRoles, credentials)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := own.watchAccountSet(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer changes.Stop()
-	times, err := timeRotations(ctx, database.Address(), own.mintAndApply(changes, admin), vault.rotate)
+	idle, err := idleApplier(ctx, applier)
 	if err != nil {
 		return nil, err
 	}
-	return vault.compare(mintlog, times[0], times[1])
+	times, err := timeRotations(ctx, database.Address(), own.mintForApplier(changes), vault.rotate)
+	if err != nil {
+		return nil, err
+	}
+	figures, err := vault.compare(mintlog, times[0], times[1])
+	return append(figures, idle...), err
+}
+
+func (b *bencher) watchAccountSet(ctx context.Context) (watch.Interface, error) {
+	objects, err := dynamic.NewForConfig(b.sandbox.RESTConfig(sandbox.ClusterAdmin, 0))
+	if err != nil {
+		return nil, err
+	}
+	return objects.Resource(accountset.Resource).Namespace(sandbox.TenantAcme).Watch(ctx, metav1.ListOptions{ResourceVersion: "0"})
+}
+
+// idleApplier measures two of its periodic checks, after its start.
+func idleApplier(ctx context.Context, applier *process.Process) ([]figure, error) {
+	const start, length = 10 * time.Second, time.Minute
+	if err := pause(ctx, start); err != nil {
+		return nil, err
+	}
+	before, beforeErr := cpuOf(applier.PID())
+	pauseErr := pause(ctx, length)
+	after, afterErr := cpuOf(applier.PID())
+	resident, residentErr := memory(applier.PID(), "VmRSS")
+	what := fmt.Sprintf("an idle applier with %d accounts: ", len(appliedRoles))
+	return []figure{
+		{what + "resident memory", mib(resident), "-", "-", "≤ 64 MiB"},
+		{what + "processor", fmt.Sprintf("%.2f %% of a core", 100*(after-before).Seconds()/length.Seconds()), "-", "-", "≤ 1 %"},
+	}, errors.Join(beforeErr, pauseErr, afterErr, residentErr)
 }
 
 func connectPostgres(ctx context.Context, address, role, password string) (*pgconn.PgConn, error) {
@@ -94,11 +133,11 @@ func connectPostgres(ctx context.Context, address, role, password string) (*pgco
 
 // timeRotations returns, for each side, the times from the request to a completed login.
 func timeRotations(ctx context.Context, address string, sides ...rotator) ([][]time.Duration, error) {
-	roles, times := sandbox.Users(rotatedRoles), make([][]time.Duration, len(sides))
+	times := make([][]time.Duration, len(sides))
 	for n := range rotations {
 		for i, rotate := range sides {
-			role, began := roles[n%len(roles)], time.Now()
-			password, err := rotate(ctx, role)
+			began := time.Now()
+			role, password, err := rotate(ctx, n%rotatedRoles)
 			if err != nil {
 				return nil, err
 			}
@@ -115,20 +154,24 @@ func timeRotations(ctx context.Context, address string, sides ...rotator) ([][]t
 	return times, nil
 }
 
-// mintAndApply mints, and does the least that a database operator must: it takes the verifier from a watch of the account
-// Secret and runs ALTER ROLE. A real operator adds its own reconcile delay.
-func (b *bencher) mintAndApply(changes watch.Interface, admin *pgconn.PgConn) rotator {
-	return func(ctx context.Context, role string) (string, error) {
-		minted, err := b.sandbox.Mint(ctx, sandbox.Call{Person: sandbox.Jane, Path: "postgres-rotation." + role + "/mint"})
+// mintForApplier mints, and waits until the applier reports that password.
+func (b *bencher) mintForApplier(changes watch.Interface) rotator {
+	return func(ctx context.Context, n int) (string, string, error) {
+		role := appliedRoles[n]
+		minted, err := b.sandbox.Mint(ctx, sandbox.Call{Person: sandbox.Jane, Path: "applied." + role + "/mint"})
 		if err != nil {
-			return "", err
+			return "", "", err
 		}
 		for change := range changes.ResultChan() {
-			if secret, ok := change.Object.(*corev1.Secret); ok && strings.Contains(secret.Annotations[ledger.Annotation], minted.ID) {
-				return minted.Password, admin.Exec(ctx, fmt.Sprintf("ALTER ROLE %s PASSWORD '%s'", role, secret.Data["password"])).Close()
+			object, isObject := change.Object.(*unstructured.Unstructured)
+			if !isObject {
+				continue
+			}
+			if report := accountset.FromUnstructured(object).Status.Passwords[role]; report.ID == minted.ID && report.Applied {
+				return role, minted.Password, nil
 			}
 		}
-		return "", errors.New("the watch of account Secrets ended")
+		return "", "", errors.New("the watch of the AccountSet ended")
 	}
 }
 
@@ -196,13 +239,14 @@ func (v *vaultServer) configure(ctx context.Context, database, adminPassword str
 }
 
 // rotate takes two requests, because rotate-role does not return the password.
-func (v *vaultServer) rotate(ctx context.Context, role string) (string, error) {
+func (v *vaultServer) rotate(ctx context.Context, n int) (string, string, error) {
+	role := sandbox.Users(rotatedRoles)[n]
 	if err := v.call(ctx, http.MethodPost, "database/rotate-role/"+role, nil, nil); err != nil {
-		return "", err
+		return "", "", err
 	}
 	var credentials struct{ Data struct{ Password string } }
 	err := v.call(ctx, http.MethodGet, "database/static-creds/"+role, nil, &credentials)
-	return credentials.Data.Password, err
+	return role, credentials.Data.Password, err
 }
 
 func (v *vaultServer) call(ctx context.Context, method, path string, body map[string]any, into any) error {
@@ -233,9 +277,12 @@ func (v *vaultServer) call(ctx context.Context, method, path string, body map[st
 func (v *vaultServer) compare(mintlog *process.Process, ours, theirs []time.Duration) ([]figure, error) {
 	var figures []figure
 	peer := "Vault " + v.version + ": "
-	for _, percent := range []int{50, 99} {
-		a, b := percentile(ours, percent), percentile(theirs, percent)
-		figures = append(figures, figure{fmt.Sprintf("%s, p%d", rotationRow, percent), ms(a), peer + ms(b), ratio(a, b), "-"})
+	for _, row := range []struct {
+		percent int
+		goal    string
+	}{{50, "≤ 1.5"}, {99, "-"}} {
+		a, b := percentile(ours, row.percent), percentile(theirs, row.percent)
+		figures = append(figures, figure{fmt.Sprintf("%s, p%d", rotationRow, row.percent), ms(a), peer + ms(b), ratio(a, b), row.goal})
 	}
 	for _, row := range []struct{ what, field string }{{"resident memory after the rotations", "VmRSS"}, {"the same, without mapped files", "RssAnon"}} {
 		a, err := memory(mintlog.PID(), row.field)

@@ -21,7 +21,7 @@ import (
 	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
-const credential = "postgres-orders.app"
+const credential = "shop.reports"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -79,19 +79,14 @@ func (s *story) start(ctx context.Context) error {
 		s.note("PostgreSQL %s is listening on %s", version, s.postgres.Address())
 		s.login = s.postgres.Login
 	}
-	if _, err := s.sandbox.Serve(ctx); err != nil {
+	if _, err := s.sandbox.RunAll(ctx); err != nil {
 		return err
 	}
-	s.note("mintlog all serves credentials.cozystack.io and has loaded the Postgres definition")
-	s.operator = operate(ctx, s.sandbox, s.apply)
-	return nil
+	s.note("mintlog all serves credentials.cozystack.io")
+	return s.declareAccounts(ctx)
 }
 
-func (s *story) janeMints(ctx context.Context) error {
-	_, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "orders", "app")
-	if err != nil {
-		return err
-	}
+func (s *story) janeMints(ctx context.Context) (err error) {
 	s.password, err = s.capture(ctx, sandbox.Jane, "password", "credentials", "mint", credential, "-n", sandbox.TenantAcme)
 	if err != nil {
 		return err
@@ -108,10 +103,10 @@ func (s *story) janeMints(ctx context.Context) error {
 
 func (s *story) janeLogsIn(ctx context.Context) error {
 	s.typeLogin()
-	if err := wait.Until(ctx, func(ctx context.Context) error { return s.login(ctx, "app", s.password) }); err != nil {
+	if err := wait.Until(ctx, func(ctx context.Context) error { return s.login(ctx, personalLogin, s.password) }); err != nil {
 		return err
 	}
-	s.note("login succeeded: the demo applied the verifier, as a database operator would")
+	s.note("login succeeded")
 	return nil
 }
 
@@ -153,7 +148,7 @@ func (s *story) exposure(ctx context.Context) error {
 }
 
 func (s *story) janeRevokes(ctx context.Context) error {
-	if err := wait.Until(ctx, func(ctx context.Context) error { return s.login(ctx, "app", s.password) }); err != nil {
+	if err := wait.Until(ctx, func(ctx context.Context) error { return s.login(ctx, personalLogin, s.password) }); err != nil {
 		return fmt.Errorf("the password that root got does not log in: %w", err)
 	}
 	if err := s.show(ctx, sandbox.Jane, "credentials", "revoke", credential, "-n", sandbox.TenantAcme, "--yes"); err != nil {
@@ -161,7 +156,7 @@ func (s *story) janeRevokes(ctx context.Context) error {
 	}
 	s.typeLogin()
 	if err := wait.Until(ctx, func(ctx context.Context) error {
-		if s.login(ctx, "app", s.password) == nil {
+		if s.login(ctx, personalLogin, s.password) == nil {
 			return errors.New("the revoked password still logs in")
 		}
 		return nil

@@ -24,7 +24,7 @@ const (
 // The first samples can also show a query of the running client, and lack the addresses.
 var waitsOnlyForStraggler = regexp.MustCompile(`has a connection from 127\.0\.0\.1 .*` + straggler)
 
-var switchCommand = []string{"credentials", "switch", "postgres-shop.shop-blue", "postgres-shop.shop-green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
+var switchCommand = []string{"credentials", "switch", "shop.shop-blue", "shop.shop-green", "--to-secret", targetSecret, "-n", sandbox.TenantAcme}
 
 func (s *story) rotate(ctx context.Context) error {
 	if s.postgres == nil {
@@ -35,7 +35,7 @@ func (s *story) rotate(ctx context.Context) error {
 	if err := s.prepareRotation(ctx, command); err != nil {
 		return err
 	}
-	s.note("the demo stands in for the database's operator and for pods: a client logs in with secret/%s for each query,", targetSecret)
+	s.note("the demo stands in for pods: a client logs in with secret/%s for each query,", targetSecret)
 	s.note("and %s, which Kubernetes cannot see, keeps a connection of the old login open", straggler)
 	connection, err := s.connect(ctx, straggler)
 	if err != nil {
@@ -73,9 +73,6 @@ func (s *story) rotate(ctx context.Context) error {
 
 // prepareRotation leaves the login shop_blue in the target Secret.
 func (s *story) prepareRotation(ctx context.Context, firstSwitch []string) error {
-	if _, err := s.sandbox.LayApplication(ctx, sandbox.TenantAcme, "shop", "shop_blue", "shop_green"); err != nil {
-		return err
-	}
 	rbac := s.sandbox.Kubernetes(sandbox.ClusterAdmin, 0).RbacV1()
 	name := metav1.ObjectMeta{Name: "rotation"}
 	role := &rbacv1.Role{ObjectMeta: name, Rules: []rbacv1.PolicyRule{

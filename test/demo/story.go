@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -24,8 +23,6 @@ type story struct {
 	out      io.Writer
 	sandbox  *sandbox.Sandbox
 	postgres *postgres.Postgres // nil where there is none
-	applied  sync.Map           // the stored forms by role, where there is none
-	operator *operator
 	login    func(ctx context.Context, role, password string) error
 	password string // the one that jane's shell holds
 	steps    int    // how many have begun
@@ -33,9 +30,6 @@ type story struct {
 
 func (s *story) close() error {
 	var err error
-	if s.operator != nil {
-		s.operator.stop()
-	}
 	if s.postgres != nil {
 		err = s.postgres.Stop()
 	}
@@ -80,7 +74,7 @@ func (s *story) typeLogin() {
 		return
 	}
 	host, port, _ := net.SplitHostPort(s.postgres.Address()) // it is one of ours
-	s.type_("jane", fmt.Sprintf("PGPASSWORD=$password psql -h %s -p %s -U app -d postgres -c 'SELECT 1'", host, port))
+	s.type_("jane", fmt.Sprintf("PGPASSWORD=$password psql -h %s -p %s -U %s -d postgres -c 'SELECT 1'", host, port, personalLogin))
 }
 
 // typed are arguments as one types them in a shell.
