@@ -44,6 +44,8 @@ func TestWhatIsMissingOrCannotStandTogetherIsNamedWithWhatToDo(t *testing.T) {
 	f("--nats-nkey-file", "project --nats=nats://127.0.0.1:1 --nats-credentials="+file+" --nats-nkey-file="+file)
 	f("--client-ca-file", "ingest webhook --nats=nats://127.0.0.1:1"+tls)
 	f("--tls-cert-file", "ingest webhook --nats=nats://127.0.0.1:1 --client-ca-file="+file)
+	f("must not be combined with an audit source", "all --no-audit-log --audit-log=audit.log --state="+t.TempDir()+tls)
+	f("--attribution=strict: requires --audit-log", "all --no-audit-log --attribution=strict --state="+t.TempDir()+tls)
 	f("--audit-log or --webhook-client-ca-file", "all --state="+t.TempDir()+tls)
 	f("--webhook-client-ca-file", "all --audit-log=x --webhook-address=127.0.0.1:0 --state="+t.TempDir()+tls)
 	f("--audit-log", "all --attribution=strict --webhook-client-ca-file="+file+" --state="+t.TempDir()+tls)

@@ -90,6 +90,9 @@ func OfGap(g gap.Gap) Span {
 		s = holeSpan(g.From, g.Until)
 		s.Detail += fromNode(g)
 	}
+	if IsUnlogged(g) {
+		s = unloggedSpan(g)
+	}
 	if !g.AcceptedAt.IsZero() {
 		s.Cause, s.Detail, s.Remedy = AcceptedGap, fmt.Sprintf("an accepted gap in %q (%s; accepted: %s)", g.Source, Reason(g), g.AcceptedReason), ""
 	}

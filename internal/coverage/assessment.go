@@ -19,6 +19,7 @@ type Assessment struct {
 
 // Assess applies Kinds to the recorded gaps and the probes. It reads no clock and no server.
 func Assess(recorded []gap.Gap, p Probing, now time.Time) Assessment {
+	recorded = UpToNow(recorded, now)
 	return Assessment{
 		Gaps:         p.WithHoles(recorded, now),
 		HidingNames:  p.WithoutEvents(recorded, now, false),
@@ -30,8 +31,13 @@ func Assess(recorded []gap.Gap, p Probing, now time.Time) Assessment {
 func (a Assessment) Alerting() []gap.Gap {
 	return selectGaps(Outstanding(a.Gaps), func(g gap.Gap) bool {
 		isIntended := IsHole(g) && wasDisabled(a.Gaps, g.From, g.Until)
-		return KindOf(g).Alerts && !isIntended
+		return KindOf(g).Alerts && !isIntended && !isWithinUnlogged(g, a.Gaps)
 	})
+}
+
+// Unintended returns the gaps that hide names, except those that the installation's settings cause.
+func (a Assessment) Unintended() []gap.Gap {
+	return selectGaps(a.HidingNames, func(g gap.Gap) bool { return !KindOf(g).IsIntended && !isWithinUnlogged(g, a.Gaps) })
 }
 
 // Acceptable returns the open gaps that an operator can accept, or has accepted.

@@ -25,7 +25,8 @@ func Excuse(gaps []gap.Gap, c Change) (gap.Gap, bool) {
 	if c.WrittenDirectly.After(c.Stored) {
 		return gap.Gap{}, false // the entry came with that write, which can give it the time of any gap
 	}
-	return findGap(gaps, func(g gap.Gap) bool {
+	unloggedFirst := slices.Concat(selectGaps(gaps, IsUnlogged), gaps) // ingest may report that time as a loss too
+	return findGap(unloggedFirst, func(g gap.Gap) bool {
 		if IsOngoing(g) && IsPostdated(c.Stored, g.FoundAt) {
 			return false
 		}

@@ -23,6 +23,8 @@ const (
 	batchPrefix  = gap.Archive + "batch "
 	rowsPrefix   = gap.Archive + "rows "
 	changePrefix = gap.Archive + "change "
+
+	unloggedSource = "ingest:disabled"
 )
 
 // A Kind says what follows from a gap. Kinds lists all of them.
@@ -67,6 +69,18 @@ var Kinds = []Kind{
 		HidesName: true, ArchiveHasEvents: true, Alerts: true, CanBeAccepted: true, ClosedBy: Replays{OwnRows: true, OtherPipeline: true},
 		Cause:  "The projector's NATS consumer was deleted.",
 		Action: "Replay it. If ingest was over five minutes behind, move `--since` back by its lag.",
+	},
+	{
+		Source: unloggedSource, IsOngoing: true,
+		HidesName: true, IsIntended: true,
+		Cause:  "mintlog runs [without an audit log](#without-an-audit-log).",
+		Action: "Connect the log to end it.",
+	},
+	{
+		Source:    unloggedSource,
+		HidesName: true, IsIntended: true, CanBeAccepted: true,
+		Cause:  "mintlog ran without an audit log.",
+		Action: "If kube-apiserver logged that time, replay the saved log for the names. Then accept it.",
 	},
 	{
 		Source: probeSource, IsOngoing: true,

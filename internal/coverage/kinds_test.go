@@ -28,6 +28,7 @@ func TestKinds(t *testing.T) {
 		"webhook:cp-1":            {true, true, true},
 		"several":                 {true, true, true},
 		"stream:projector-events": {true, true, false},
+		"ingest:disabled":         {true, false, true},
 		"archive:probes":          {true, true, true},
 		"archive:disabled":        {false, false, true},
 		"archive:receptions":      {false, false, true},

@@ -153,7 +153,11 @@ func (p Probing) watermarks(periods []Run) Watermarks {
 
 // hasNoArchive reports whether no probe has ever been archived, and the newest ones were not meant to be.
 func (p Probing) hasNoArchive(recorded []gap.Gap) bool {
-	return len(p.Periods) == 0 && wasDisabled(recorded, p.SentAt.Add(-p.Patience(0)), p.SentAt)
+	lastLogged := p.SentAt
+	if since, isUnlogged := UnloggedSince(recorded); isUnlogged {
+		lastLogged = since
+	}
+	return len(p.Periods) == 0 && wasDisabled(recorded, lastLogged.Add(-p.Patience(0)), lastLogged)
 }
 
 // Unreached returns the addresses that have not answered for longer than a restart of kube-apiserver takes.

@@ -50,6 +50,8 @@ func (p Probing) hasUsed(series int64) bool {
 // WhyNotFilled says why a saved log may lack events of a gap, or returns "" if it has them all.
 func (p Probing) WhyNotFilled(g gap.Gap, log SavedLog) string {
 	switch {
+	case IsUnlogged(g):
+		return "nothing shows that the audit policy of that time logged every change"
 	case IsOngoing(g):
 		return "it still grows: run mintlog doctor"
 	case IsHole(g):

@@ -128,7 +128,7 @@ func (a Archive) Unprobed() (overdue []gap.Gap, watermark time.Time) {
 }
 
 func (a Archive) unprobedFrom(start time.Time) (overdue []gap.Gap, watermark time.Time) {
-	for _, hole := range a.Watermarks.Holes() {
+	for _, hole := range withoutUnlogged(a.Watermarks.Holes(), a.Gaps) {
 		if hasExpired := !hole.Until.IsZero() && !hole.Until.After(start); hasExpired {
 			continue
 		}

@@ -72,6 +72,7 @@ func Read(ctx context.Context, configMaps corev1client.ConfigMapInterface) (*Rec
 	if err != nil {
 		return nil, err
 	}
+	r.Gaps = coverage.UpToNow(r.Gaps, time.Now())
 	if r.Revoked, err = archive.ParsePublicKeys(configMap.Annotations[RevokedKeysAnnotation]); err != nil {
 		return nil, fmt.Errorf("annotation %s of the %s ConfigMap: %w", RevokedKeysAnnotation, ConfigMapName, err)
 	}

@@ -33,6 +33,8 @@ type Recorder struct {
 	Refold func(ctx context.Context, namespace, credential string) error
 	Log    *slog.Logger
 	Prober coverage.Prober // nil: no probes are sent
+	// AuditLog says whether the installation reads an audit log. The time without one is recorded as a gap.
+	AuditLog coverage.LogSetting
 
 	unaccepted *prometheus.GaugeVec // without labels, so that it can be absent
 	reachable  prometheus.Gauge
@@ -107,7 +109,8 @@ func (r *Recorder) record(ctx context.Context, configMap *corev1.ConfigMap) erro
 		return err
 	}
 	// Each part is recorded even if another fails.
-	err = errors.Join(r.probe(ctx, record, len(configMap.Data) == 0), r.addSeals(ctx, record), r.syncGaps(ctx, record))
+	isNew := len(configMap.Data) == 0
+	err = errors.Join(r.probe(ctx, record, isNew), r.addSeals(ctx, record), r.syncGaps(ctx, record, isNew))
 	return errors.Join(err, r.store(ctx, configMap, record))
 }
 
@@ -198,11 +201,28 @@ func (r *Recorder) probeAtExit(ctx context.Context) error {
 	return errors.Join(r.Prober.Finish(ctx, &record.Probing), r.store(ctx, configMap, record))
 }
 
-// syncGaps gives a recreated stream the recorded gaps, and then records the stream's.
-func (r *Recorder) syncGaps(ctx context.Context, record *Record) error {
+// syncGaps gives a recreated stream the recorded gaps, and records the stream's. It then begins or ends the time without an
+// audit log.
+func (r *Recorder) syncGaps(ctx context.Context, record *Record, isNew bool) error {
 	if err := r.Stream.RestoreGaps(ctx, record.Gaps); err != nil {
 		return err
 	}
+	if err := r.copyGaps(ctx, record); err != nil {
+		return err
+	}
+	var installed time.Time
+	if isNew {
+		installed = record.Created
+	}
+	for _, g := range r.AuditLog.Reconcile(record.Gaps, record.Probing, installed, time.Now()) {
+		if err := errors.Join(r.Stream.RecordGap(ctx, g), r.copyGaps(ctx, record)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Recorder) copyGaps(ctx context.Context, record *Record) error {
 	gaps, err := r.Stream.Gaps(ctx)
 	if err == nil {
 		record.Gaps = gaps

@@ -139,7 +139,7 @@ func Cluster(ctx context.Context, o Options) (*Report, error) {
 	}
 	o.extent = newExtent(&o, &verdict, retention)
 	report := &Report{Log: verdict, Gaps: o.Record.OpenGaps(o.Since, time.Time{}), Unprobed: o.Record.Probing.Unreached()}
-	report.addLosses(slices.Concat(coverage.Outstanding(report.Gaps), verdict.Losses))
+	report.addLosses(slices.Concat(slices.DeleteFunc(coverage.Outstanding(report.Gaps), coverage.IsOngoing), verdict.Losses))
 	report.addProof(o.proof)
 	var merging sync.Mutex
 	if err := h.each(ctx, func(a *account) {

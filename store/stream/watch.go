@@ -121,6 +121,6 @@ func (s *Stream) measure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.metrics.gapsOpen.Set(float64(len(coverage.Assess(gaps, coverage.Probing{}, time.Now()).HidingNames)))
+	s.metrics.gapsOpen.Set(float64(len(coverage.Assess(gaps, coverage.Probing{}, time.Now()).Unintended())))
 	return nil
 }

@@ -108,6 +108,9 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsHole) {
 		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor. If you have saved that audit log, run mintlog replay --log FILE.\n"
 	}
+	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsUnlogged) {
+		advice += "\nA gap in ingest:disabled ends when the audit log is connected. If kube-apiserver logged that time, mintlog replay --log FILE supplies the names.\n"
+	}
 	_, err := io.WriteString(out, advice)
 	return err
 }

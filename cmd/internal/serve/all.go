@@ -48,8 +48,8 @@ resumes where it stopped.
 
 It requires --tls-cert-file, --tls-private-key-file and an audit source: log
 files (--audit-log), the audit webhook (--webhook-client-ca-file; see mintlog
-ingest webhook --help), or both. Without --victorialogs, only the last ten
-operations of each account are kept.
+ingest webhook --help), or both. With --no-audit-log, changes get no user names.
+Without --victorialogs, only the last ten operations of each account are kept.
 
 Each component can use its own kubeconfig. List all of their usernames in
 --own-user: a Secret write by any other user is reported as out of band.`,
@@ -83,6 +83,10 @@ func (f *allFlags) Validate() error {
 		err = errors.Join(err, f.receive.Validate())
 	}
 	switch followed := len(f.ingest.auditLogs) > 0; {
+	case f.project.noAuditLog:
+		err = errors.Join(err,
+			cli.Unless(!followed && !f.received, "--no-audit-log: must not be combined with an audit source"),
+			cli.Unless(f.mint.attribution == connect.Eventual, "--attribution="+f.mint.attribution+": requires --audit-log, because it waits for each audit event"))
 	case followed:
 		err = errors.Join(err, f.ingest.Validate())
 	case !f.received:

@@ -82,7 +82,7 @@ func everyMetric(t *testing.T) []string {
 	add((&kmsFlags{host: "127.0.0.1:1", scope: "/{namespace}", serviceAccount: "kms"}).parts(p, house, kubernetes))
 	_, err = fluentbit.New(fluentbit.Options{Name: "n", TagPrefix: "audit.", Publisher: s, Registerer: p.Registry})
 	require.NoError(t, err)
-	p.Registry.MustRegister(prometheus.NewGauge(archiveDisabledMetric), prometheus.NewGauge(buildInfoMetric))
+	p.Registry.MustRegister(prometheus.NewGauge(archiveDisabledMetric), prometheus.NewGauge(auditLogDisabledMetric), prometheus.NewGauge(buildInfoMetric))
 
 	described := make(chan *prometheus.Desc)
 	go func() {

@@ -7,6 +7,8 @@ import (
 	"net"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -23,16 +25,21 @@ import (
 	"github.com/mintlog/mintlog/store/stream"
 )
 
+var auditLogDisabledMetric = prometheus.GaugeOpts{Name: "mintlog_audit_log_disabled", Help: "1 if mintlog runs without an audit log; otherwise absent."}
+
 // projectFlags say whose writes of account Secrets are the platform's own.
 type projectFlags struct {
 	own     []string
 	workers int
 	probed  []string
+
+	noAuditLog bool
 }
 
 func (f *projectFlags) Bind(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.own, "own-user", connect.OwnUsers("mintlog"), "usernames of mintlog's components; a Secret write by anyone else is reported as a direct write")
 	flags.StringSliceVar(&f.probed, "probe-address", nil, "host:port of each kube-apiserver, to probe the audit log of each; default: the endpoints of the kubernetes Service")
+	flags.BoolVar(&f.noAuditLog, "no-audit-log", false, "record that no audit log is connected, so that changes are shown as not logged instead of Unattributed")
 	f.bindDeprecated(flags)
 }
 
@@ -82,15 +89,20 @@ func (f *projectFlags) parts(p runtime, s *stream.Stream, house *houseFlags, kub
 		Config: probeConfig, Namespace: house.namespace, Deadline: deadline, Log: p.Log, Addresses: f.probed,
 		Stream: s, Own: attribution.Components(f.own),
 	}
+	if f.noAuditLog {
+		p.Log.Warn("changes get no user names: --no-audit-log is set")
+		promauto.With(p.Registry).NewGauge(auditLogDisabledMetric).Set(1)
+	}
 	return []part{
 		house.guard(p, "projector", c, loop.UpgradeAndRun, policyprobe.AccountSecrets),
-		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes),
+		recordSeals(p, s, c.Client.CoreV1().ConfigMaps(house.namespace), loop.Refold, probes, f.noAuditLog),
 	}, nil
 }
 
 // recordSeals is the component that keeps the mintlog-seals ConfigMap up to date.
-func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error, probes coverage.Prober) part {
+func recordSeals(p runtime, s *stream.Stream, configMaps corev1client.ConfigMapInterface, refold func(context.Context, string, string) error, probes coverage.Prober, noAuditLog bool) part {
 	recorder := &seals.Recorder{Stream: s, ConfigMaps: configMaps, Refold: refold, Log: p.Log, Prober: probes}
+	recorder.AuditLog.IsDisabled = noAuditLog
 	recorder.Register(p.Registry)
 	return recorder.Run
 }
