@@ -35,6 +35,8 @@ func Attributed(_ *v1alpha1.Credential, o v1alpha1.Operation) (pending string, e
 		return "", nil
 	case v1alpha1.AttributionExpired:
 		return "", fmt.Errorf("revision %d is older than the audit log's retention and can no longer be attributed", o.Revision)
+	case v1alpha1.AttributionNotLogged: // a log that has just been connected can still supply the event
+		return fmt.Sprintf("revision %d was not logged, because mintlog ran without an audit log", o.Revision), nil
 	case v1alpha1.AttributionUnattributed:
 		return fmt.Sprintf("the audit event for revision %d is overdue and may be missing", o.Revision), nil
 	}

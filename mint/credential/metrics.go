@@ -130,6 +130,8 @@ func summarize(view *v1alpha1.Credential, now time.Time, deadline time.Duration)
 		switch settled := o.At.Add(deadline); {
 		case o.Attribution == v1alpha1.AttributionUnattributed:
 			a.until = now
+		case o.Attribution == v1alpha1.AttributionNotLogged && a.until.Sub(now) > deadline: // its gap may end before it
+			a.until = now.Add(deadline)
 		case o.Attribution == v1alpha1.AttributionPending && settled.Before(a.until):
 			a.until = settled
 		}

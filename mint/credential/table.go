@@ -122,6 +122,9 @@ func by(c *v1alpha1.Credential) string {
 	if o.By == "" && slices.ContainsFunc(c.Status.Findings, isItsGap) {
 		return "<not known yet>"
 	}
+	if o.Attribution == v1alpha1.AttributionNotLogged {
+		return "<not logged>"
+	}
 	if o.By == "" {
 		return "<" + strings.ToLower(o.Attribution) + ">"
 	}

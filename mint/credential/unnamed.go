@@ -38,6 +38,21 @@ func (v viewer) unnamedFindings(o v1alpha1.Operation, written []history.Finding,
 	return findings
 }
 
+// isNotLogged reports whether an operation has no user because mintlog ran without an audit log.
+func (v viewer) isNotLogged(o v1alpha1.Operation, written []history.Finding, writtenDirectly time.Time) bool {
+	if o.Attribution == v1alpha1.AttributionAuditLog || o.Attribution == v1alpha1.AttributionPlatform {
+		return false
+	}
+	hasRequest := slices.ContainsFunc(written, func(f history.Finding) bool {
+		return f.Revision == o.Revision && slices.Contains(findingsOfARequest, f.Type)
+	})
+	missing, isInGap := v.gapAt(coverage.Change{Stored: o.At.Time, WrittenDirectly: writtenDirectly})
+	return isInGap && coverage.IsUnlogged(missing) && !hasRequest
+}
+
+// findingsOfARequest show that the audit log has a request for an operation.
+var findingsOfARequest = []history.FindingType{history.FindingSkewed, history.FindingConflict, history.FindingMismatch}
+
 // gapAt returns an open gap that may hide the request of an operation.
 func (v viewer) gapAt(c coverage.Change) (gap.Gap, bool) {
 	if v.gaps == nil {

@@ -13,6 +13,31 @@ import (
 	"github.com/mintlog/mintlog/store/history"
 )
 
+func TestOperationWithoutAnAuditLog(t *testing.T) {
+	unlogged := gap.Gap{Source: "ingest:disabled", From: minted.Add(-time.Minute), Until: minted.Add(time.Minute)}
+	later := unlogged
+	later.From = unlogged.Until
+	mismatch := withHistory(history.History{Findings: []history.Finding{{Type: history.FindingMismatch, Revision: 2}}})
+	for name, c := range map[string]struct {
+		gap          gap.Gap
+		age          time.Duration
+		history      func(*corev1.Secret)
+		by, findings string
+	}{
+		"at once":                     {unlogged, time.Second, withoutHistory, "<not logged>", "<none>"},
+		"after the deadline":          {unlogged, time.Hour, withoutHistory, "<not logged>", "<none>"},
+		"before the log was disabled": {later, time.Hour, withoutHistory, "<unattributed>", "Unattributed"},
+		"with another user's request": {unlogged, time.Hour, mismatch, "<not known yet>", "Gap,Mismatch"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := viewer{now: func() time.Time { return minted.Add(c.age) }, retention: 24 * time.Hour, gaps: openGaps{c.gap}}
+			view, _ := v.view(mintedSecret(c.history))
+			assert.Equal(t, c.by, by(view))
+			assert.Equal(t, c.findings, findingTypes(view))
+		})
+	}
+}
+
 func TestOperationWithoutAUser(t *testing.T) {
 	now := minted.Add(time.Hour)
 	hole := func(from, until time.Time) gap.Gap {

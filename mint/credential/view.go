@@ -231,10 +231,14 @@ func (v viewer) unmatched(entry ledger.Entry) history.Attribution {
 func (v viewer) findings(written history.History, newest ledger.Entry, status *v1alpha1.CredentialStatus) []v1alpha1.Finding {
 	var all []v1alpha1.Finding
 	isOutOfBand := slices.ContainsFunc(status.Findings, func(f v1alpha1.Finding) bool { return f.Type == string(history.FindingOutOfBand) })
-	for _, o := range status.History {
+	for i, o := range status.History {
 		var writtenDirectly time.Time
 		if o.Revision == newest.Revision && !isOutOfBand && len(status.DirectWrites) > 0 {
 			writtenDirectly = status.DirectWrites[0].At.Time
+		}
+		if v.isNotLogged(o, written.Findings, writtenDirectly) {
+			status.History[i].Attribution = v1alpha1.AttributionNotLogged
+			continue
 		}
 		all = append(all, v.unnamedFindings(o, written.Findings, writtenDirectly)...)
 	}

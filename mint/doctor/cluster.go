@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/pager"
 
+	"github.com/mintlog/mintlog/internal/annotation"
 	"github.com/mintlog/mintlog/internal/installation"
 	"github.com/mintlog/mintlog/internal/namedaccess"
 	"github.com/mintlog/mintlog/mint/accountsecret"
@@ -233,6 +234,8 @@ type secret struct {
 	newest   ledger.Entry // the zero entry if there is none
 	named    bool         // its history says who asked for the newest
 	judged   bool         // or has a finding about it
+
+	writtenDirectly time.Time // when the audit log last shows that
 }
 
 func (s secret) credential() string { return s.release.Name + "." + s.account }
@@ -275,6 +278,9 @@ func readSecret(m *metav1.PartialObjectMetadata) (secret, bool) {
 	if written, err := history.Parse(m.Annotations[history.Annotation]); err == nil {
 		s.named = slices.ContainsFunc(written.Entries, func(e history.Entry) bool { return e.ID == s.newest.ID && e.By != "" })
 		s.judged = slices.ContainsFunc(written.Findings, func(f history.Finding) bool { return f.Revision == s.newest.Revision })
+	}
+	if writes := annotation.ParseWrites(m.Annotations[annotation.DirectWrites]); len(writes) > 0 {
+		s.writtenDirectly = writes[0].At
 	}
 	return s, ok
 }

@@ -63,6 +63,7 @@ type eventFacts struct {
 	answer          answer
 	waited          time.Duration
 	strict          bool
+	isUnlogged      bool
 	delayExpected   bool // the attribution deadline was raised beyond the wait, for a log that arrives late
 	stream, archive arrival
 }
@@ -123,7 +124,8 @@ func (d *Doctor) tryThrough(ctx context.Context, server string, credential types
 	if f.answer, err = d.dryRun(ctx, server, credential, f.auditID); err != nil {
 		return []Finding{warn("run doctor from a host that reaches every kube-apiserver, or pass their URLs with --apiserver", "the dry-run mint of %s got no response: %s", credential, words(err))}
 	}
-	if f.answer.code == http.StatusCreated {
+	_, f.isUnlogged = d.unloggedSince(ctx)
+	if f.answer.code == http.StatusCreated && !f.isUnlogged {
 		d.await(ctx, &f)
 	}
 	return judgeEvents(f)
@@ -226,6 +228,9 @@ func judgeEvents(f eventFacts) []Finding {
 		return []Finding{fail("see the api-service check and the mint server's log", "the dry-run mint of %s returned %d: %s", f.credential, f.answer.code, f.answer.message)}
 	}
 	findings := []Finding{good("a dry-run mint of %s succeeded in %s (audit id %s)", f.credential, f.answer.took.Round(time.Millisecond), f.auditID)}
+	if f.isUnlogged {
+		return append(findings, skipped("its audit events, because mintlog runs without an audit log"))
+	}
 	if !f.stream.asked && !f.archive.asked {
 		return append(findings, warn("pass --victorialogs or --nats", "the arrival of its audit events was not checked"))
 	}

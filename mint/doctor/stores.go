@@ -47,7 +47,7 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 	if err == nil {
 		f.gaps, err = d.Stream.Gaps(ctx)
 		stored, _ := d.readLosses(ctx) // without the acceptances, every open gap is reported
-		f.gaps = stored.Accepted.Overlay(f.gaps)
+		f.gaps = slices.DeleteFunc(stored.Accepted.Overlay(f.gaps), coverage.IsOngoing) // the coverage check reports that
 	}
 	for began := time.Now(); err == nil; {
 		f.streams, f.after, err = d.Stream.Inspect(ctx)
@@ -187,19 +187,28 @@ func judgeRetention(keeps, wanted time.Duration) Finding {
 func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
 	var unnamed []string
 	var newest *secret // of those of which nothing says why
-	named, deadline := 0, max(settled, d.AttributionDeadline)
+	named, notLogged, deadline := 0, 0, max(settled, d.AttributionDeadline)
+	stored, _ := d.readLosses(ctx) // if it is unreadable, every operation needs a name
+	gaps := coverage.UpToNow(stored.Gaps, d.now())
 	for i := range c.secrets {
 		s := &c.secrets[i]
+		missing, _ := coverage.Excuse(gaps, coverage.Change{Stored: s.newest.At, WrittenDirectly: s.writtenDirectly})
 		switch {
 		case !s.labelled || s.leaving || s.newest.ID == "" || s.newest.Operation.ByPlatform() || d.now().Sub(s.newest.At) < deadline:
 			continue
 		case s.named:
 			named++
 			continue
+		case coverage.IsUnlogged(missing) && !s.judged:
+			notLogged++
+			continue
 		case !s.judged && (newest == nil || s.newest.At.After(newest.newest.At)):
 			newest = s
 		}
 		unnamed = append(unnamed, s.Namespace+"/"+s.credential())
+	}
+	if len(unnamed) == 0 && named == 0 && notLogged > 0 {
+		return []Finding{skipped("the newest operations were not logged")}
 	}
 	if len(unnamed) == 0 && named == 0 {
 		return []Finding{skipped("no account's newest mint or revoke is older than " + deadline.String())}

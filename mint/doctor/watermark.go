@@ -15,6 +15,10 @@ import (
 // checkCoverage finds out how far the probes get, and which gaps are open. It leaves signatures to verify.
 func (d *Doctor) checkCoverage(ctx context.Context, _ *cluster) []Finding {
 	probing, gaps, err := d.readCoverage(ctx)
+	if since, isUnlogged := d.unloggedSince(ctx); isUnlogged {
+		return append(judgeGaps(gaps), warn("connect the audit log (docs/guides/install-without-an-audit-log.md#connect-the-log)",
+			"mintlog has read no audit log since %s, so changes get no user names", since.UTC().Format(time.RFC3339)))
+	}
 	if err != nil && d.Archive != nil {
 		return []Finding{warn("check that it exists, and that you may get it", "not checked: cannot read the %s ConfigMap: %s", coverage.ConfigMapName, words(err))}
 	}
@@ -27,6 +31,12 @@ func (d *Doctor) readLosses(ctx context.Context) (coverage.Records, error) {
 		return coverage.Records{}, err
 	}
 	return coverage.Decode(configMap.Data, configMap.Annotations)
+}
+
+// unloggedSince reports whether mintlog runs without an audit log. The coverage check warns of that, and no other one.
+func (d *Doctor) unloggedSince(ctx context.Context) (time.Time, bool) {
+	stored, _ := d.readLosses(ctx) // if it is unreadable, the checks expect a log
+	return coverage.UnloggedSince(stored.Gaps)
 }
 
 // readCoverage returns the gaps that "mintlog gaps accept" lists, except those that the stream check reports.

@@ -40,6 +40,7 @@ type Entry struct {
 	Disputed              bool // the audit log and the ledger disagree on its user
 	Mismatch              bool // the audit log has its request only from another user
 	InGap                 bool
+	NotLogged             bool // mintlog ran without an audit log
 }
 
 // A Manager is the party that mints an account's passwords.

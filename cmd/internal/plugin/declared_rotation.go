@@ -32,6 +32,9 @@ func describeRotation(c *v1alpha1.Credential, now time.Time) []string {
 		printable.Name(r.Credentials[0]), printable.Name(r.Credentials[1]), printable.Name(r.Every), printable.Escape(targetOf(c).Describe()))}
 	if r.RotatedAt != nil {
 		by := "a user who is not known yet"
+		if len(c.Status.History) > 0 && c.Status.History[0].Attribution == v1alpha1.AttributionNotLogged {
+			by = "a user who was not logged"
+		}
 		if r.RotatedBy != "" {
 			by = printable.Actor(v1alpha1.Short(r.RotatedBy), v1alpha1.Short(r.ImpersonatedBy))
 		}

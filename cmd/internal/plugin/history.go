@@ -201,6 +201,8 @@ func who(o v1alpha1.Operation, findings []v1alpha1.Finding) string {
 		return "<NOBODY IN THE LOG>"
 	case v1alpha1.AttributionExpired:
 		return "<no longer known>"
+	case v1alpha1.AttributionNotLogged:
+		return "<not logged>"
 	}
 	if o.By == "" {
 		return "<see findings>"

@@ -231,6 +231,7 @@ const (
 	AttributionPending      = "Pending"
 	AttributionUnattributed = "Unattributed"
 	AttributionExpired      = "Expired"
+	AttributionNotLogged    = "NotLogged"
 )
 
 // What is known of the answer to an operation: the values of status.history[].response.
@@ -260,6 +261,7 @@ type Operation struct {
 	// The source of the username. AuditLog: the Kubernetes audit log. Platform: the operation had no request. Pending:
 	// the audit event has not arrived yet. Unattributed: no event arrived within the attribution deadline, two minutes
 	// by default; see findings. Expired: no event is known, and the operation is older than the log's retention period.
+	// NotLogged: mintlog ran without an audit log at that time.
 	Attribution string `json:"attribution"`
 	// True if the request and its user were in the audit log before the password changed. Set only in strict mode.
 	// +optional

@@ -41,10 +41,11 @@ function describeDue(dueAt) {
   return [isPast ? 'Due since ' : null, h('time', { datetime: dueAt }, timestamp(dueAt))];
 }
 
-/** @param {import('./api.js').Rotation} rotation @returns {Content} */
-function describeLastRotation({ rotatedAt, rotatedBy, impersonatedBy }) {
+/** @param {import('./api.js').Rotation} rotation @param {Credential} c @returns {Content} */
+function describeLastRotation({ rotatedAt, rotatedBy, impersonatedBy }, c) {
   if (!rotatedAt) return 'Not known';
-  return [time(rotatedAt), ' by ', actor({ by: rotatedBy, impersonatedBy, attribution: rotatedBy ? 'AuditLog' : 'Pending' })];
+  const unnamed = c.status.history?.[0]?.attribution === 'NotLogged' ? 'NotLogged' : 'Pending';
+  return [time(rotatedAt), ' by ', actor({ by: rotatedBy, impersonatedBy, attribution: rotatedBy ? 'AuditLog' : unnamed })];
 }
 
 /** The section on the page of either login. @param {Credential} c */
@@ -60,7 +61,7 @@ export function rotationSection(c) {
     h('dl', {},
       row('Logins', [login(rotation.credentials[0]), ' and ', login(rotation.credentials[1])]),
       row('Target', ['In plaintext in ', describeTarget(c)]),
-      row('Last rotated', describeLastRotation(rotation)),
+      row('Last rotated', describeLastRotation(rotation, c)),
       row('Next due', describeDue(rotation.dueAt))));
 }
 

@@ -28,7 +28,7 @@ const word = (text) => (name(text) === text && text.includes(' ') ? `"${text}"` 
  */
 export function who(o) {
   /** @type {Record<string, string>} */
-  const words = { Platform: 'the platform', Pending: 'not known yet', Unattributed: 'nobody in the log', Expired: 'no longer known' };
+  const words = { Platform: 'the platform', Pending: 'not known yet', Unattributed: 'nobody in the log', Expired: 'no longer known', NotLogged: 'not logged' };
   const text = words[o.attribution] ?? (o.by ? '' : 'see the finding');
   if (text) return { text, own: true };
   const by = /** @type {string} */ (o.by);

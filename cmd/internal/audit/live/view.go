@@ -99,6 +99,7 @@ func entryOf(c *v1alpha1.Credential, o v1alpha1.Operation) audit.Entry {
 		Unattributed: o.Attribution == v1alpha1.AttributionUnattributed,
 		Disputed:     hasFinding(c, history.FindingMismatch, o.Revision) || hasFinding(c, history.FindingConflict, o.Revision),
 		Mismatch:     hasFinding(c, history.FindingMismatch, o.Revision),
+		NotLogged:    o.Attribution == v1alpha1.AttributionNotLogged,
 		InGap:        hasFinding(c, history.FindingGap, o.Revision),
 	}
 }

@@ -321,7 +321,7 @@ func (c *Checker) rowOf(h *audit.Account, entry *audit.Entry) *Row {
 			},
 		},
 	})
-	change.Pending = c.Now.Sub(entry.At) < c.Deadline
+	change.Pending = c.Now.Sub(entry.At) < c.Deadline && !entry.NotLogged
 	r := &Row{Change: change, ID: "history-" + entry.ID, Entry: entry, HistoryOnly: true}
 	r.nameFromHistory()
 	return r

@@ -37,6 +37,7 @@ type answer struct {
 	Contradicted      bool                  `json:"contradicted,omitempty"`
 	ContradictsLedger bool                  `json:"contradictsLedger,omitempty"`
 	Source            string                `json:"source"`                // AuditLog, or History if the archive lacks the change
+	NotLogged         bool                  `json:"notLogged,omitempty"`   // mintlog ran without an audit log
 	OperationID       string                `json:"operationID,omitempty"` // of the entry in the account's history
 
 	// The fields of release 0.1.0.
@@ -55,7 +56,7 @@ func newAnswer(c *Row) answer {
 		Signature: cmp.Or(c.Signature, "Unchecked"), Contradicted: c.Contradicted, ContradictsLedger: c.ContradictsLedger,
 	}
 	if c.HistoryOnly {
-		a.Source = "History"
+		a.Source, a.NotLogged = "History", c.Entry.NotLogged
 	}
 	if c.Entry != nil {
 		a.OperationID = c.Entry.ID

@@ -47,6 +47,8 @@ func (l *line) markHistoryOnly(r *Row) {
 	l.what, l.from, l.with = l.what+" (history only)", "-", "-"
 	switch {
 	case r.Entry.By != "":
+	case r.Entry.NotLogged:
+		l.who = "not logged"
 	case r.Pending:
 		l.who = attribution.NotLoggedYet
 	default:
