@@ -92,3 +92,14 @@ tests:
               summary: 'No metrics from the streams component'
               description: 'It is not running or not scraped. Alerts that depend on its metrics cannot fire.'
               runbook_url: 'https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogpartmissing'
+  - name: mintlog runs without an audit log
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_findings{type="Gap"}', values: '0x30'}
+      - {series: 'mintlog_accounts_reconcile_duration_seconds_count', values: '0x30'}
+      - {series: 'mintlog_projector_folds_total', values: '0x30'}
+      - {series: 'mintlog_archive_inserted_total', values: '0x30'}
+      - {series: 'mintlog_stream_events_max_bytes{part="streams"}', values: '1000x30'}
+      - {series: 'mintlog_audit_log_disabled', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MintlogPartMissing, exp_alerts: []}

@@ -22,3 +22,10 @@ tests:
       - {series: 'mintlog_archive_watermark_timestamp_seconds{instance="a"}', values: '0x19 0+60x70'}
     alert_rule_test:
       - {eval_time: 90m, alertname: MintlogWatermarkStale, exp_alerts: []}
+  - name: mintlog runs without an audit log
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_archive_watermark_timestamp_seconds{cluster="a"}', values: '0x90'}
+      - {series: 'mintlog_audit_log_disabled{cluster="a"}', values: '1x90'}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: MintlogWatermarkStale, exp_alerts: []}

@@ -210,7 +210,9 @@ groups:
           description: The {{ $labels.consumer }} consumer cannot archive it. The stream retains events until then and can fill up.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogarchivebehind
       - alert: MintlogWatermarkStale
-        expr: time() - max by (cluster) (mintlog_archive_watermark_timestamp_seconds) > 1800
+        expr: >-
+          time() - max by (cluster) (mintlog_archive_watermark_timestamp_seconds) > 1800
+          unless on (cluster) mintlog_audit_log_disabled
         for: 30m
         labels: {severity: warning, service: mintlog}
         annotations:
@@ -279,7 +281,7 @@ groups:
           or label_replace(absent(mintlog_accounts_reconcile_duration_seconds_count), "part", "accounts", "", "")
           or label_replace(absent(mintlog_projector_folds_total), "part", "projector", "", "")
           or label_replace(absent(mintlog_archive_inserted_total) and absent(mintlog_archive_disabled), "part", "archiver", "", "")
-          or label_replace(absent(mintlog_ingest_read_bytes_total) and absent(mintlog_ingest_webhook_batches_total) and absent(mintlog_ingest_fluentbit_chunks_total), "part", "ingest", "", "")
+          or label_replace(absent(mintlog_ingest_read_bytes_total) and absent(mintlog_ingest_webhook_batches_total) and absent(mintlog_ingest_fluentbit_chunks_total) and absent(mintlog_audit_log_disabled), "part", "ingest", "", "")
           or label_replace(absent(mintlog_stream_events_max_bytes != 0), "part", "streams", "", "")
         for: 15m
         labels: {severity: critical, service: mintlog}

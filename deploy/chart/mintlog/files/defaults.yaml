@@ -300,6 +300,7 @@ all:
 ingest:
   # `files` follows the log on each control-plane node (in mode `all`, on the pod's node only). `webhook` receives events
   # from kube-apiserver. `none` runs no ingest, because the Fluent Bit plugin publishes to `stream.url`.
+  # `disabled` needs no audit log, and changes get no user names.
   source: files
   # Settings for the source `files`.
   files:

@@ -21,7 +21,11 @@ app.kubernetes.io/component: {{ .part }}
 {{- define "mintlog.containerSecurity" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
+{{- if include "mintlog.inheritsVolume" . }}
+capabilities: {drop: [ALL], add: [DAC_OVERRIDE]}
+{{- else }}
 capabilities: {drop: [ALL]}
+{{- end }}
 {{- end -}}
 
 {{/* (dict "root" $ "user" 65532) */}}

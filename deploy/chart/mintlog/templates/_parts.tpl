@@ -30,6 +30,9 @@
 {{- with .root.Values.mint.attributionDeadline }}
 - --attribution-deadline={{ . }}
 {{- end }}
+{{- if eq .root.Values.ingest.source "disabled" }}
+- --no-audit-log
+{{- end }}
 {{ include "mintlog.natsArguments" . }}
 {{- end -}}
 

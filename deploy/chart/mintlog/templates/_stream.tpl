@@ -76,6 +76,16 @@ secret: {secretName: {{ get $stream.credentials .part }}, defaultMode: 0440, ite
 {{- int $user }}
 {{- end -}}
 
+{{/* Not empty if the pod runs as root on a volume that it used without an audit log, as another user. Some volumes ignore
+     fsGroup, so root needs a capability for those files, and keeps it. (dict "root" $ "part" "all" "user" 0) */}}
+{{- define "mintlog.inheritsVolume" -}}
+{{- if and (has .part (list "all" "stream")) (eq (toString .user) "0") }}
+{{- $pod := dig "spec" "template" "spec" dict (lookup "apps/v1" "StatefulSet" .root.Release.Namespace "mintlog") }}
+{{- $containers := toJson $pod.containers }}
+{{- if or (contains "DAC_OVERRIDE" $containers) (and (contains "--no-audit-log" $containers) $pod.securityContext.runAsNonRoot) }}yes{{ end }}
+{{- end }}
+{{- end -}}
+
 {{/* A volume that mode "all" created may be local to a control-plane node. */}}
 {{- define "mintlog.streamTolerations" -}}
 {{- append (.Values.tolerations | default list) (dict "key" "node-role.kubernetes.io/control-plane" "operator" "Exists" "effect" "NoSchedule") | toJson }}

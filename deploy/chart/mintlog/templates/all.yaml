@@ -1,6 +1,7 @@
 {{- include "mintlog.values" . }}
 {{- if or (eq .Values.mode "all") (include "mintlog.hasSingleStreamServer" .) }}
 {{- $files := eq .Values.ingest.source "files" }}
+{{- $webhook := eq .Values.ingest.source "webhook" }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
 {{- /* The selector is immutable, so the pod has the component label "all" also when it runs only the stream. */}}
 {{- $part := dict "root" . "part" "all" "user" (include "mintlog.stateUser" .) "kubernetes" true }}
@@ -84,14 +85,16 @@ spec:
             {{- include "mintlog.streamSizes" . | nindent 12 }}
             {{- if $files }}
             {{- include "mintlog.auditArguments" . | nindent 12 }}
-            {{- else }}
+            {{- else if $webhook }}
             {{- include "mintlog.webhookArguments" (dict "root" . "prefix" "webhook-") | nindent 12 }}
+            {{- else }}
+            - --no-audit-log
             {{- end }}
             {{- include "mintlog.extraArguments" $part | trim | nindent 12 }}
           ports:
             - {name: api, containerPort: {{ int .Values.mint.port }}}
             - {name: metrics, containerPort: 9404}
-            {{- if not $files }}
+            {{- if $webhook }}
             - {name: audit, containerPort: 9443}
             {{- end }}
           readinessProbe:
@@ -100,14 +103,14 @@ spec:
             - {name: state, mountPath: /var/lib/mintlog}
             {{- if $files }}
             {{- include "mintlog.auditMount" . | nindent 12 }}
-            {{- else }}
+            {{- else if $webhook }}
             {{- include "mintlog.webhookMounts" . | nindent 12 }}
             {{- end }}
             {{- include "mintlog.mounts" $part | nindent 12 }}
       volumes:
         {{- if $files }}
         {{- include "mintlog.auditVolume" . | nindent 8 }}
-        {{- else }}
+        {{- else if $webhook }}
         {{- include "mintlog.webhookVolumes" . | nindent 8 }}
         {{- end }}
         {{- include "mintlog.volumes" $part | nindent 8 }}

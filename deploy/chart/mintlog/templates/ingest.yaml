@@ -1,5 +1,5 @@
 {{- include "mintlog.values" . }}
-{{- if and (eq .Values.mode "parts") (ne .Values.ingest.source "none") }}
+{{- if and (eq .Values.mode "parts") (has .Values.ingest.source (list "files" "webhook")) }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $part := dict "root" . "part" "ingest" "user" (ternary (int .Values.ingest.files.runAsUser) 65532 $files) "kubernetes" false }}
 apiVersion: apps/v1

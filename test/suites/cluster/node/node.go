@@ -191,6 +191,17 @@ func (n *Node) RestartAPIServer(t testing.TB, flags ...string) {
 	n.Eventually(t, "kubectl get --raw /readyz")
 }
 
+// SetAuditing restarts kube-apiserver with or without its audit flags. Without them, its earlier log is deleted.
+func (n *Node) SetAuditing(t testing.TB, isEnabled bool) {
+	t.Helper()
+	if isEnabled {
+		n.Run(t, "rm -f /etc/kubernetes/no-audit")
+	} else {
+		n.Run(t, "touch /etc/kubernetes/no-audit; rm /var/log/audit/kube/*")
+	}
+	n.RestartAPIServer(t)
+}
+
 // StartSecondAPIServer starts another kube-apiserver on the same etcd, with its own address and audit log, and returns
 // its URL. The kubernetes Service leads to both.
 func (n *Node) StartSecondAPIServer(t testing.TB, auditLog string) string {

@@ -77,6 +77,9 @@ END
 supervise_apiserver() {
   while :; do
     mapfile -t extra <$conf/apiserver.flags
+    audit=(--audit-policy-file="$conf/mintlog/policy.yaml" --audit-log-path=/var/log/audit/kube/audit.log --audit-log-mode=blocking
+      --audit-log-maxsize=100 --audit-log-maxbackup=10 --audit-log-maxage=30)
+    if [ -e $conf/no-audit ]; then audit=(); fi
     start kube-apiserver --advertise-address="$NODE_IP" --bind-address="$NODE_IP" --etcd-servers="http://$FIRST_IP:2379" --allow-privileged \
       --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --service-cluster-ip-range=10.96.0.0/16 \
       --client-ca-file=$pki/ca.crt --tls-cert-file=$pki/apiserver.crt --tls-private-key-file=$pki/apiserver.key \
@@ -87,8 +90,7 @@ supervise_apiserver() {
       --requestheader-extra-headers-prefix=X-Remote-Extra- --requestheader-group-headers=X-Remote-Group \
       --requestheader-username-headers=X-Remote-User --service-account-issuer=https://kubernetes.default.svc.cluster.local \
       --service-account-key-file=$pki/sa.pub --service-account-signing-key-file=$pki/sa.key \
-      --audit-policy-file=$conf/mintlog/policy.yaml --audit-log-path=/var/log/audit/kube/audit.log --audit-log-mode=blocking \
-      --audit-log-maxsize=100 --audit-log-maxbackup=10 --audit-log-maxage=30 "${extra[@]}"
+      "${audit[@]}" "${extra[@]}"
     wait $! || sleep 1
   done
 }
