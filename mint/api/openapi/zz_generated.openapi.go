@@ -722,7 +722,7 @@ func schema_mintlog_mint_api_v1alpha1_Operation(ref common.ReferenceCallback) co
 					},
 					"attribution": {
 						SchemaProps: spec.SchemaProps{
-							Description: "The source of the username. AuditLog: the Kubernetes audit log. Platform: the operation had no request. Pending: the audit event has not arrived yet. Unattributed: no event arrived within the attribution deadline, two minutes by default; see findings. Expired: no event is known, and the operation is older than the log's retention period.",
+							Description: "The source of the username. AuditLog: the Kubernetes audit log. Platform: the operation had no request. Pending: the audit event has not arrived yet. Unattributed: no event arrived within the attribution deadline, two minutes by default; see findings. Expired: no event is known, and the operation is older than the log's retention period. NotLogged: mintlog ran without an audit log at that time.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
