@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"errors"
+	"maps"
 	"strings"
 	"time"
 
@@ -125,8 +126,10 @@ func (u *Unwrapper) gke(entry []byte) error {
 			decision = "allow"
 		}
 	}
-	if decision != "" {
-		e.Annotations = map[string]string{event.DecisionAnnotation: decision}
+	e.Annotations = map[string]string{event.DecisionAnnotation: decision, event.DryRunAnnotation: jsonscan.Text(jsonscan.Get(entry, "labels"), event.DryRunAnnotation)}
+	maps.DeleteFunc(e.Annotations, func(_, value string) bool { return value == "" })
+	if len(e.Annotations) == 0 {
+		e.Annotations = nil
 	}
 	text, err := jsonv2.Marshal(&e)
 	if err != nil {

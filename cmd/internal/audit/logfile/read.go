@@ -166,7 +166,7 @@ func (s *Summary) add(r *Result, warn func(string, ...any)) error {
 			warn("Detected format: %s", r.Format())
 		}
 		if r.Shape.Format == envelope.GKE || r.hasEntries {
-			warn("GKE entries do not show impersonation, dry runs or selectors, and include reads only if Data Access logs are enabled.")
+			warn("GKE entries do not show impersonation or selectors, show dry runs only for accounts, and include reads only if Data Access logs are enabled.")
 		}
 		if r.isAKSAudit {
 			warn("The AKSAudit table has no impersonated users, so a request through a proxy shows only the proxy.")

@@ -252,7 +252,8 @@ func (f *fields) rebuildEntry() (text []byte, err error) {
 		f.fail("a Cloud Logging entry must have insertId, timestamp, methodName, resourceName and authenticationInfo")
 	}
 	entry, err := jsonv2.Marshal(object{
-		"insertId": id, "timestamp": at, "labels": object{event.DecisionAnnotation: decision},
+		"insertId": id, "timestamp": at,
+		"labels": object{event.DecisionAnnotation: decision, event.DryRunAnnotation: f.word("labels" + fold(event.DryRunAnnotation))},
 		"protoPayload": object{
 			"serviceName": "k8s.io", "methodName": method, "resourceName": resource, "status": object{"code": code},
 			"authenticationInfo": object{"principalEmail": user},

@@ -105,6 +105,7 @@ func (s *Source) HasAccountEvents() bool { return len(s.accountEvents) > 0 }
 // Changes takes the end of the logs for the present.
 func (s *Source) Changes(_ context.Context, q change.Query, own attribution.Identities, o attribution.JoinOptions, handle func(*attribution.Change) error) error {
 	o.Now = s.Logs.Last
+	markDryRuns(s.accountEvents, own)
 	return change.Changes(s.accountEvents, q, own, o, handle)
 }
 
