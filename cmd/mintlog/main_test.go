@@ -46,6 +46,8 @@ func TestWhatIsMissingOrCannotStandTogetherIsNamedWithWhatToDo(t *testing.T) {
 	f("--tls-cert-file", "ingest webhook --nats=nats://127.0.0.1:1 --client-ca-file="+file)
 	f("must not be combined with an audit source", "all --no-audit-log --audit-log=audit.log --state="+t.TempDir()+tls)
 	f("--attribution=strict: requires --audit-log", "all --no-audit-log --attribution=strict --state="+t.TempDir()+tls)
+	f("must be the only audit source", "all --cloudwatch-cluster=shop --audit-log=audit.log --state="+t.TempDir()+tls)
+	f("--cluster-ca-file is required", "ingest cloudwatch --cluster=shop")
 	f("--audit-log or --webhook-client-ca-file", "all --state="+t.TempDir()+tls)
 	f("--webhook-client-ca-file", "all --audit-log=x --webhook-address=127.0.0.1:0 --state="+t.TempDir()+tls)
 	f("--audit-log", "all --attribution=strict --webhook-client-ca-file="+file+" --state="+t.TempDir()+tls)

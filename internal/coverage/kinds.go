@@ -65,6 +65,12 @@ var Kinds = []Kind{
 		Action: "Replay that node's file, or another pipeline's copy. Otherwise accept it.",
 	},
 	{
+		Source: "cloudwatch:", Rest: "CLUSTER",
+		HidesName: true, Alerts: true, CanBeAccepted: true, ClosedBy: byOtherPipeline,
+		Cause:  "Events in CloudWatch expired, were truncated or came too late, or the log was disabled or deleted.",
+		Action: "If you have an export of that time, replay it for the names. Then accept it.",
+	},
+	{
 		Source:    ProjectorSource,
 		HidesName: true, ArchiveHasEvents: true, Alerts: true, CanBeAccepted: true, ClosedBy: Replays{OwnRows: true, OtherPipeline: true},
 		Cause:  "The projector's NATS consumer was deleted.",

@@ -26,6 +26,7 @@ func TestKinds(t *testing.T) {
 	for source, want := range map[string]struct{ excuses, alerts, isUnsigned bool }{
 		"file:/var/log/audit.log": {true, true, true},
 		"webhook:cp-1":            {true, true, true},
+		"cloudwatch:shop":         {true, true, true},
 		"several":                 {true, true, true},
 		"stream:projector-events": {true, true, false},
 		"ingest:disabled":         {true, false, true},

@@ -20,6 +20,9 @@ func judgeAuditLogs(s scrape) []Finding {
 	if s.err != nil {
 		return []Finding{s.unreadable()}
 	}
+	if s.readsCloudWatch() {
+		return []Finding{judgeCloudWatch(s)}
+	}
 	missing := s.valuesBySource("mintlog_ingest_missing")
 	bytesRead := s.valuesBySource("mintlog_ingest_read_bytes_total")
 	failures := s.valuesBySource("mintlog_ingest_read_failures_total")
@@ -52,11 +55,13 @@ func judgeAuditLogs(s scrape) []Finding {
 }
 
 // valuesBySource returns the samples of a counter or gauge by their label "source".
-func (s scrape) valuesBySource(name string) map[string]float64 {
+func (s scrape) valuesBySource(name string) map[string]float64 { return s.valuesBy("source", name) }
+
+func (s scrape) valuesBy(labelName, name string) map[string]float64 {
 	values := map[string]float64{}
 	for _, metric := range s.families[name].GetMetric() {
 		for _, label := range metric.GetLabel() {
-			if label.GetName() == "source" {
+			if label.GetName() == labelName {
 				values[label.GetValue()] = metric.GetGauge().GetValue() + metric.GetCounter().GetValue()
 			}
 		}

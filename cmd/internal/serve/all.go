@@ -31,6 +31,8 @@ type allFlags struct {
 	ingest     ingestFlags
 	receive    webhookFlags
 	received   bool // audit events are sent to this process
+	cloudWatch cloudWatchFlags
+	polled     bool // audit events are read from CloudWatch
 	project    projectFlags
 	archive    connect.ArchiveFlags
 	keyFile    string
@@ -38,7 +40,7 @@ type allFlags struct {
 }
 
 func allCommand() *cobra.Command {
-	f := &allFlags{receive: webhookFlags{prefix: "webhook-"}, identities: map[string]*connect.ClusterFlags{}}
+	f := &allFlags{receive: webhookFlags{prefix: "webhook-"}, cloudWatch: cloudWatchFlags{prefix: "cloudwatch-"}, identities: map[string]*connect.ClusterFlags{}}
 	return running(&cobra.Command{
 		Use:   "all",
 		Short: "Run all components in one process, with an embedded stream",
@@ -48,8 +50,9 @@ resumes where it stopped.
 
 It requires --tls-cert-file, --tls-private-key-file and an audit source: log
 files (--audit-log), the audit webhook (--webhook-client-ca-file; see mintlog
-ingest webhook --help), or both. With --no-audit-log, changes get no user names.
-Without --victorialogs, only the last ten operations of each account are kept.
+ingest webhook --help), or both. On EKS, use --cloudwatch-cluster instead. With
+--no-audit-log, changes get no user names. Without --victorialogs, only the last
+ten operations of each account are kept.
 
 Each component can use its own kubeconfig. List all of their usernames in
 --own-user: a Secret write by any other user is reported as out of band.`,
@@ -60,7 +63,7 @@ Each component can use its own kubeconfig. List all of their usernames in
 
 func (f *allFlags) Bind(flags *pflag.FlagSet) {
 	f.flags = flags
-	for _, g := range []flagGroup{&f.kubernetes, &f.where, &f.house, &f.limits, &f.mint, &f.accounts, &f.ingest, &f.receive, &f.project, &f.archive} {
+	for _, g := range []flagGroup{&f.kubernetes, &f.where, &f.house, &f.limits, &f.mint, &f.accounts, &f.ingest, &f.receive, &f.cloudWatch, &f.project, &f.archive} {
 		g.Bind(flags)
 	}
 	f.where.BindState(flags)
@@ -75,6 +78,7 @@ func (f *allFlags) Bind(flags *pflag.FlagSet) {
 
 func (f *allFlags) Validate() error {
 	f.flags.Visit(func(flag *pflag.Flag) { f.received = f.received || strings.HasPrefix(flag.Name, f.receive.prefix) })
+	f.flags.Visit(func(flag *pflag.Flag) { f.polled = f.polled || strings.HasPrefix(flag.Name, f.cloudWatch.prefix) })
 	if !f.flags.Changed("webhook-set-aside") {
 		f.receive.setAside = filepath.Join(f.where.State, "set-aside")
 	}
@@ -84,9 +88,9 @@ func (f *allFlags) Validate() error {
 	}
 	switch followed := len(f.ingest.auditLogs) > 0; {
 	case f.project.noAuditLog:
-		err = errors.Join(err,
-			cli.Unless(!followed && !f.received, "--no-audit-log: must not be combined with an audit source"),
-			cli.Unless(f.mint.attribution == connect.Eventual, "--attribution="+f.mint.attribution+": requires --audit-log, because it waits for each audit event"))
+		err = errors.Join(err, f.requireEventual(), cli.Unless(!followed && !f.received && !f.polled, "--no-audit-log: must not be combined with an audit source"))
+	case f.polled:
+		err = errors.Join(err, f.requireEventual(), f.cloudWatch.Validate(), cli.Unless(!followed && !f.received, "--cloudwatch-cluster: must be the only audit source"))
 	case followed:
 		err = errors.Join(err, f.ingest.Validate())
 	case !f.received:
@@ -95,6 +99,10 @@ func (f *allFlags) Validate() error {
 		err = errors.Join(err, fmt.Errorf("--attribution=%s: requires --audit-log, because the audit webhook delivers events too late", f.mint.attribution))
 	}
 	return err
+}
+
+func (f *allFlags) requireEventual() error {
+	return cli.Unless(f.mint.attribution == connect.Eventual, "--attribution="+f.mint.attribution+": requires --audit-log, because it waits for each audit event")
 }
 
 // as is the identity of a part.
@@ -121,6 +129,9 @@ func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error)
 	}
 	if f.received {
 		add(f.receive.parts(p, s))
+	}
+	if f.polled {
+		add(f.cloudWatch.parts(p, s), nil)
 	}
 	add(f.project.parts(p, s, &f.house, f.as("projector"), f.mint.deadline))
 	if f.archive.URL == "" {

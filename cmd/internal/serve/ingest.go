@@ -61,7 +61,7 @@ A gap names the node in $MINTLOG_NODE_NAME.`,
 		return ingest.parts(p, s, state)
 	}, where, ingest)
 	c.Flags().Var(cli.Text{Value: &state, Check: cli.IsFolder}, "state", "directory for the checkpoint")
-	c.AddCommand(checkCommand(), webhookCommand(), webhookKubeconfigCommand())
+	c.AddCommand(checkCommand(), cloudWatchCommand(), webhookCommand(), webhookKubeconfigCommand())
 	return c
 }
 

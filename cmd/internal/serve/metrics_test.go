@@ -75,6 +75,7 @@ func everyMetric(t *testing.T) []string {
 	add((&accountsFlags{workers: 1, projector: "projector", removalDelay: time.Minute}).parts(p, house, limits, kubernetes, true))
 	add((&ingestFlags{auditLogs: []string{filepath.Join(state, "audit.log")}}).parts(p, s, state))
 	add((&webhookFlags{address: "127.0.0.1:0", certFile: certificate, keyFile: key, clientCAFile: ca, setAside: filepath.Join(state, "aside")}).parts(p, s))
+	add((&cloudWatchFlags{}).parts(p, s), nil)
 	add((&projectFlags{workers: 1, own: []string{"mint"}}).parts(p, s, house, kubernetes, time.Minute))
 	archiveFlags := &pflag.FlagSet{}
 	bindCozystackUsers(archiveFlags)

@@ -159,6 +159,17 @@ func TestEngineClientsStayInThePlugin(t *testing.T) {
 	assert.Empty(t, linksClients)
 }
 
+func TestTheAWSSDKStaysInTheServer(t *testing.T) {
+	linksSDK := map[string]bool{module + "cmd/mintlog": true, module + "cmd/kubectl-credentials": false, module + "cmd/mintlog-audit": false}
+	for _, p := range packages(t) {
+		if want, isProgram := linksSDK[p.ImportPath]; isProgram {
+			delete(linksSDK, p.ImportPath)
+			assert.Equal(t, want, strings.Contains(strings.Join(p.Deps, " "), "github.com/aws/"), p.ImportPath)
+		}
+	}
+	assert.Empty(t, linksSDK)
+}
+
 func TestArchiveLayers(t *testing.T) {
 	// The packages that each one may import, directly or through others.
 	allowed := map[string][]string{
