@@ -24,6 +24,8 @@ const (
 	batchPrefix  = gap.Archive + "batch "
 	rowsPrefix   = gap.Archive + "rows "
 	changePrefix = gap.Archive + "change "
+
+	unloggedSource = "ingest:disabled"
 )
 
 // A Kind says what follows from a gap. Kinds lists all of them.
@@ -64,10 +66,28 @@ var Kinds = []Kind{
 		Action: "Replay that node's file, or another pipeline's copy. Otherwise accept it.",
 	},
 	{
+		Source: "cloudwatch:", Rest: "CLUSTER",
+		HidesName: true, Alerts: true, CanBeAccepted: true, ClosedBy: byOtherPipeline,
+		Cause:  "Events in CloudWatch expired, were truncated or came too late, or the log was disabled or deleted.",
+		Action: "If you have an export of that time, replay it for the names. Then accept it.",
+	},
+	{
 		Source:    ProjectorSource,
 		HidesName: true, ArchiveHasEvents: true, Alerts: true, CanBeAccepted: true, ClosedBy: Replays{OwnRows: true, OtherPipeline: true},
 		Cause:  "The projector's NATS consumer was deleted.",
 		Action: "Replay it. If ingest was over five minutes behind, move `--since` back by its lag.",
+	},
+	{
+		Source: unloggedSource, IsOngoing: true,
+		HidesName: true, IsIntended: true,
+		Cause:  "mintlog runs [without an audit log](#without-an-audit-log).",
+		Action: "Connect the log to end it.",
+	},
+	{
+		Source:    unloggedSource,
+		HidesName: true, IsIntended: true, CanBeAccepted: true,
+		Cause:  "mintlog ran without an audit log.",
+		Action: "If kube-apiserver logged that time, replay the saved log for the names. Then accept it.",
 	},
 	{
 		Source: probeSource, IsOngoing: true,
