@@ -62,6 +62,9 @@ func TestRollbackDefinitions(t *testing.T) {
 			}
 			var credentials []string
 			for _, file := range files {
+				if strings.HasPrefix(filepath.Base(file), "external") && !atLeast(release, "0.8.0") { // it lacks the status "applier"
+					continue
+				}
 				manifest := readFile(t, file)
 				require.NoError(t, i.ApplyManifest(t.Context(), "", manifest))
 				kind := parse[struct {

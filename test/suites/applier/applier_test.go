@@ -40,6 +40,9 @@ func TestApplier(t *testing.T) {
 		if s.ca != "" {
 			t.Run("a certificate for another name", a.testWrongCertificate)
 		}
+		if s.isPostgres() {
+			t.Run("a server that hides the salt", a.testHiddenSalt)
+		}
 		t.Run("a stored password that is no hash", a.testCleartext)
 		t.Run("a missing Secret", a.testMissingSecret)
 	})
@@ -213,6 +216,17 @@ func (a *application) testWrongCertificate(t *testing.T) {
 	a.startApplier(t, "--tls-name=another.example")
 	a.awaitStatus(t, failed, "x509: certificate is valid for")
 	assert.False(t, a.works(t, minted))
+}
+
+// testHiddenSalt leaves green with the pg_hba method "password".
+func (a *application) testHiddenSalt(t *testing.T) {
+	a.startApplier(t, "--check-interval=100ms")
+	minted := a.mint(t)
+	a.root(t, `COPY (SELECT) TO PROGRAM 'cat >/dev/null; sed -i "1i host all <name>_green all password" pg_hba.conf'; SELECT pg_reload_conf();`)
+	a.awaitStatus(t, applied, "does not show which password")
+	a.setPassword(t, login{minted.username, "Another-password-1"})
+	wait.True(t, func() bool { return a.works(t, minted) })
+	assert.NotContains(t, a.status(t).Message, "held another password")
 }
 
 func (a *application) testCleartext(t *testing.T) {

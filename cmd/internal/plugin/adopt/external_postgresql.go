@@ -153,7 +153,7 @@ func (p *Plan) postgresStatements(setup database.Setup) []string {
 func (p *Plan) checkAdmission(applier string) {
 	for _, role := range p.state.server.notAdmitted {
 		if _, exists := p.state.roles[role]; exists || role == applier {
-			p.obstacle("no pg_hba rule admits %s: add one for %s, %s and %s", role, p.Logins[0], p.Logins[1], applier)
+			p.obstacle("no pg_hba rule admits %s: add one for %s, %s and %s, or pass --via-pod if only the cluster is admitted", role, p.Logins[0], p.Logins[1], applier)
 		} else {
 			p.note("no pg_hba rule admits %s, unless one names +%s", role, p.cluster.owner)
 		}
