@@ -103,3 +103,14 @@ tests:
       - {series: 'mintlog_audit_log_disabled', values: '1x30'}
     alert_rule_test:
       - {eval_time: 20m, alertname: MintlogPartMissing, exp_alerts: []}
+  - name: events come from CloudWatch
+    interval: 1m
+    input_series:
+      - {series: 'mintlog_findings{type="Gap"}', values: '0x30'}
+      - {series: 'mintlog_accounts_reconcile_duration_seconds_count', values: '0x30'}
+      - {series: 'mintlog_projector_folds_total', values: '0x30'}
+      - {series: 'mintlog_archive_inserted_total', values: '0x30'}
+      - {series: 'mintlog_stream_events_max_bytes{part="streams"}', values: '1000x30'}
+      - {series: 'mintlog_ingest_cloudwatch_pages_total', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MintlogPartMissing, exp_alerts: []}

@@ -67,7 +67,10 @@ func renderWith(t *testing.T, helm, chart string, arguments ...string) ([]byte, 
 func offlineCommand(t *testing.T, name string, arguments ...string) *exec.Cmd {
 	t.Helper()
 	command := exec.CommandContext(t.Context(), need.Program(t, name), arguments...)
-	command.Dir, command.Env = root, []string{"HOME=" + t.TempDir()}
+	command.Dir, command.Env = root, []string{
+		"HOME=" + t.TempDir(),
+		"AWS_ENDPOINT_URL=http://127.0.0.1:1", "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_EC2_METADATA_DISABLED=true",
+	}
 	return command
 }
 

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -10,6 +11,7 @@ func TestSourcesWithoutNodeAccess(t *testing.T) {
 	for _, mode := range []string{"all", "parts"} {
 		for source, argument := range map[string]string{
 			"disabled": "- --no-audit-log\n",
+			"cloudwatch,ingest.cloudwatch.cluster=shop": "cluster=shop\n",
 		} {
 			values := "mode=" + mode + ",ingest.source=" + source
 			t.Run(values, func(t *testing.T) {
@@ -21,6 +23,15 @@ func TestSourcesWithoutNodeAccess(t *testing.T) {
 			})
 		}
 	}
+	t.Run("cloudwatch requires a cluster", func(t *testing.T) {
+		_, err := tryRender(t, "--set", "ingest.source=cloudwatch")
+		assert.ErrorContains(t, err, "requires ingest.cloudwatch.cluster")
+	})
+	t.Run("cloudwatch raises only the default deadline", func(t *testing.T) {
+		const values = "mode=parts,victorialogs.url=http://logs,ingest.source=cloudwatch,ingest.cloudwatch.cluster=shop"
+		assert.Equal(t, 3, strings.Count(string(render(t, "--set", values)), "--attribution-deadline=30m"))
+		assert.Equal(t, 3, strings.Count(string(render(t, "--set", values+",mint.attributionDeadline=1h")), "--attribution-deadline=1h"))
+	})
 	t.Run("the default reads the log", func(t *testing.T) {
 		assert.NotContains(t, string(render(t)), "--no-audit-log")
 	})

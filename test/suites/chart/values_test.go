@@ -56,6 +56,9 @@ func TestValuesBecomeFlagsThatMintlogAccepts(t *testing.T) {
 			"--victorialogs-insert-url=http://vlinsert:9481 --attribution-deadline=15m"},
 		{"webhook", "mintlog-accounts", "accounts.limits.perNamespace=5000,accounts.extraArgs={--log-level=debug}", "--accounts-per-namespace=5000 --log-level=debug"},
 		{"webhook", "mintlog-ingest", "ingest.webhook.format=cloudwatch", "--format=cloudwatch"},
+		{"webhook", "mintlog-ingest", "ingest.source=cloudwatch,ingest.cloudwatch.cluster=shop", "cloudwatch --cluster=shop"},
+		{"small", "mintlog", "ingest.source=cloudwatch,ingest.cloudwatch.cluster=shop", "--cloudwatch-cluster=shop"},
+		{"webhook", "mintlog-projector", "ingest.source=disabled", "--no-audit-log"},
 	} {
 		values := shapes(t)[c.shape]
 		all := workloads(t, render(t, "--values", values, "--set", c.set))

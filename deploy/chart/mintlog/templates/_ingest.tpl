@@ -63,3 +63,17 @@
 - {{ printf "--%sclient-name=%s" $.prefix . | toJson }}
 {{- end }}
 {{- end -}}
+
+{{/* Ingest compares the cluster's CA, which every namespace has, with that of the EKS cluster. */}}
+{{- define "mintlog.cloudWatchVolume" -}}
+- name: cluster-ca
+  configMap: {name: kube-root-ca.crt}
+{{- end -}}
+{{- define "mintlog.cloudWatchMount" -}}
+- {name: cluster-ca, mountPath: /etc/mintlog/cluster-ca, readOnly: true}
+{{- end -}}
+{{/* (dict "root" $ "prefix" "cloudwatch-") */}}
+{{- define "mintlog.cloudWatchArguments" -}}
+- --{{ .prefix }}cluster={{ .root.Values.ingest.cloudwatch.cluster }}
+- --{{ .prefix }}cluster-ca-file=/etc/mintlog/cluster-ca/ca.crt
+{{- end -}}

@@ -29,6 +29,10 @@
 {{- if and (eq $values.ingest.source "none") (not $hasExternalStream) }}
 {{- fail "ingest.source: none requires mode parts and stream.url, to which the Fluent Bit plugin publishes" }}
 {{- end }}
+{{- if eq $values.ingest.source "cloudwatch" }}
+{{- $_ := required "ingest.source: cloudwatch requires ingest.cloudwatch.cluster, the name of the EKS cluster" $values.ingest.cloudwatch.cluster }}
+{{- $_ := set $values.mint "attributionDeadline" ($values.mint.attributionDeadline | default "30m") }}
+{{- end }}
 {{- if and $values.stream.drain (not $values.stream.url) }}
 {{- fail "stream.drain requires stream.url" }}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- if or (eq .Values.mode "all") (include "mintlog.hasSingleStreamServer" .) }}
 {{- $files := eq .Values.ingest.source "files" }}
 {{- $webhook := eq .Values.ingest.source "webhook" }}
+{{- $cloudWatch := eq .Values.ingest.source "cloudwatch" }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "mintlog" }}
 {{- /* The selector is immutable, so the pod has the component label "all" also when it runs only the stream. */}}
 {{- $part := dict "root" . "part" "all" "user" (include "mintlog.stateUser" .) "kubernetes" true }}
@@ -87,6 +88,8 @@ spec:
             {{- include "mintlog.auditArguments" . | nindent 12 }}
             {{- else if $webhook }}
             {{- include "mintlog.webhookArguments" (dict "root" . "prefix" "webhook-") | nindent 12 }}
+            {{- else if $cloudWatch }}
+            {{- include "mintlog.cloudWatchArguments" (dict "root" . "prefix" "cloudwatch-") | nindent 12 }}
             {{- else }}
             - --no-audit-log
             {{- end }}
@@ -105,6 +108,8 @@ spec:
             {{- include "mintlog.auditMount" . | nindent 12 }}
             {{- else if $webhook }}
             {{- include "mintlog.webhookMounts" . | nindent 12 }}
+            {{- else if $cloudWatch }}
+            {{- include "mintlog.cloudWatchMount" . | nindent 12 }}
             {{- end }}
             {{- include "mintlog.mounts" $part | nindent 12 }}
       volumes:
@@ -112,6 +117,8 @@ spec:
         {{- include "mintlog.auditVolume" . | nindent 8 }}
         {{- else if $webhook }}
         {{- include "mintlog.webhookVolumes" . | nindent 8 }}
+        {{- else if $cloudWatch }}
+        {{- include "mintlog.cloudWatchVolume" . | nindent 8 }}
         {{- end }}
         {{- include "mintlog.volumes" $part | nindent 8 }}
       {{- end }}
