@@ -141,7 +141,10 @@ if [ "$level" = test ] || [ "$level" = sandbox ]; then exit; fi
 link_helm helm3 3 || need helm3 tool
 need flux tool
 need prometheus tool
-if [ "$level" = all ]; then exit; fi
+if [ "$level" = all ]; then
+  link_conda moto_server moto_server moto 5.1 || echo "moto is missing, and the test of CloudWatch will fail: install micromamba" >&2
+  exit
+fi
 
 need cloudnative-pg tool
 if [ "$level" = pods ]; then exit; fi

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -105,22 +106,30 @@ func (i *installation) awaitOutput(t *testing.T, line string, status int, texts 
 	return output
 }
 
+// metric returns the value of a series, or -1 if there is none.
+func (i *installation) metric(series string) float64 {
+	response, err := http.Get("http://" + i.MetricsAddress() + "/metrics")
+	if err != nil {
+		return -1
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body) // a part of it lacks the series at worst
+	_, rest, _ := strings.Cut(string(text), "\n"+series+" ")
+	line, _, _ := strings.Cut(rest, "\n")
+	value, err := strconv.ParseFloat(line, 64)
+	if err != nil {
+		return -1
+	}
+	return value
+}
+
+// awaitMetrics waits for each line, which has a series and its value.
 func (i *installation) awaitMetrics(t *testing.T, lines ...string) {
 	t.Helper()
-	wait.For(t, func() error {
-		response, err := http.Get("http://" + i.MetricsAddress() + "/metrics")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		text, err := io.ReadAll(response.Body)
-		for _, line := range lines {
-			if !strings.Contains(string(text), "\n"+line+"\n") {
-				return fmt.Errorf("the metrics lack %s", line)
-			}
-		}
-		return err
-	})
+	for _, line := range lines {
+		series, _, _ := strings.Cut(line, " ")
+		wait.Equal(t, line, func() string { return fmt.Sprint(series, " ", i.metric(series)) })
+	}
 }
 
 // awaitDoctor waits until some checks have exactly one problem together, which has a text.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mintlog/mintlog/test/framework/sandbox"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 // omitting are rules with which kube-apiserver logs no change of two accounts, as if it had no log or were bypassed.
@@ -77,6 +78,6 @@ func TestWithoutAnAuditLog(t *testing.T) {
 		require.NoError(t, err)
 		i.awaitState(t, "written", "Platform OutOfBand")
 		i.awaitState(t, "bypassed", "Unattributed Unattributed")
-		assert.Equal(t, 2, strings.Count(i.awaitOutput(t, "mintlog gaps", 0), "ingest.source was disabled"))
+		wait.Equal(t, 2, func() int { return strings.Count(i.awaitOutput(t, "mintlog gaps", 0), "ingest.source was disabled") })
 	})
 }
