@@ -34,7 +34,7 @@ func renderAsInGuide(t *testing.T, cloud string) string {
 	require.NoError(t, os.WriteFile(values, []byte(codeBlock(t, cloudGuide, "yaml")), 0o600))
 	manifest, err := exec.CommandContext(t.Context(), helm, "template", "mintlog", "../../../deploy/chart/mintlog", "-n", "mintlog",
 		"--values", "../../../deploy/shippers/"+cloud+"/values.yaml", "--values", values,
-		"--set", "networkPolicies.enabled=true,networkPolicies.apiServers={10.0.0.0/24}").CombinedOutput()
+		"--set", "mode=all,networkPolicies.enabled=true,networkPolicies.apiServers={10.0.0.0/24}").CombinedOutput()
 	require.NoError(t, err, "%s", manifest)
 	return string(manifest)
 }
@@ -85,7 +85,7 @@ func TestCloudConfigurations(t *testing.T) {
 			assert.Subset(t, retries["status_codes"], []any{401.0, 404.0, 429.0, 503.0}, "mintlog has stored nothing of such a batch")
 
 			for _, key := range regexp.MustCompile(`SECRET\[source\.(\w+)\]`).FindAllStringSubmatch(text, -1) {
-				assert.Regexp(t, `--from-(literal|file) '?`+key[1]+"=", read(t, cloudGuide))
+				assert.Regexp(t, `--from-(literal|file) '?`+key[1]+"=", read(t, cloudGuide)+read(t, "docs/reference/audit-delivery.md"))
 			}
 			for _, file := range regexp.MustCompile(`_file: (\S+)`).FindAllStringSubmatch(text, -1) {
 				assert.True(t, slices.ContainsFunc(pod.Spec.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool {
