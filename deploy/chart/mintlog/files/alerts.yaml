@@ -173,6 +173,14 @@ groups:
           summary: kube-apiserver {{ $labels.source }} is not sending audit events
           description: Its last accepted batch arrived {{ $value | humanizeDuration }} ago. kube-apiserver drops a batch after about 90 seconds of retries.
           runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogwebhooksilent
+      - alert: MintlogCloudWatchFails
+        expr: max by (cluster, fault) (mintlog_ingest_cloudwatch_fault) == 1
+        for: 10m
+        labels: {severity: critical, service: mintlog}
+        annotations:
+          summary: 'Ingest cannot read the audit log from CloudWatch: {{ $labels.fault }}'
+          description: New password changes get no user names until it can. Run mintlog doctor for the remedy.
+          runbook_url: https://github.com/mintlog/mintlog/blob/main/docs/alerts.md#mintlogcloudwatchfails
       - alert: MintlogFluentBitRetrying
         expr: increase(mintlog_ingest_fluentbit_retried_chunks_total[10m]) > 0
         for: 15m
@@ -281,7 +289,7 @@ groups:
           or label_replace(absent(mintlog_accounts_reconcile_duration_seconds_count), "part", "accounts", "", "")
           or label_replace(absent(mintlog_projector_folds_total), "part", "projector", "", "")
           or label_replace(absent(mintlog_archive_inserted_total) and absent(mintlog_archive_disabled), "part", "archiver", "", "")
-          or label_replace(absent(mintlog_ingest_read_bytes_total) and absent(mintlog_ingest_webhook_batches_total) and absent(mintlog_ingest_fluentbit_chunks_total) and absent(mintlog_audit_log_disabled), "part", "ingest", "", "")
+          or label_replace(absent(mintlog_ingest_read_bytes_total) and absent(mintlog_ingest_webhook_batches_total) and absent(mintlog_ingest_fluentbit_chunks_total) and absent(mintlog_ingest_cloudwatch_pages_total) and absent(mintlog_audit_log_disabled), "part", "ingest", "", "")
           or label_replace(absent(mintlog_stream_events_max_bytes != 0), "part", "streams", "", "")
         for: 15m
         labels: {severity: critical, service: mintlog}

@@ -220,7 +220,8 @@ mint:
   # `eventual` changes a password immediately. `strict` first waits for the request's audit event and rejects
   # `kubectl --as`; `strict-except-impersonated` allows it. The strict modes require `ingest.source: files`.
   attribution: eventual
-  # How long a change may wait for its audit event before it is reported as Unattributed. Defaults to `2m`.
+  # How long a change may wait for its audit event before it is reported as Unattributed. Defaults to `2m`, or to `30m`
+  # with `ingest.source: cloudwatch`.
   attributionDeadline: ""
   # Show in metrics, and so in the dashboard, who last changed each password. Anyone who can read the metrics sees the names.
   metricsUserNames: false
@@ -300,8 +301,12 @@ all:
 ingest:
   # `files` follows the log on each control-plane node (in mode `all`, on the pod's node only). `webhook` receives events
   # from kube-apiserver. `none` runs no ingest, because the Fluent Bit plugin publishes to `stream.url`.
-  # `disabled` needs no audit log, and changes get no user names.
+  # `cloudwatch` reads the log of an EKS cluster. `disabled` needs no audit log, and changes get no user names.
   source: files
+  # Settings for the source `cloudwatch`.
+  cloudwatch:
+    # Name of the EKS cluster in which mintlog runs.
+    cluster: ""
   # Settings for the source `files`.
   files:
     # kube-apiserver's `--audit-log-path`, or a pattern. The pod mounts the directory above the first wildcard read-only.
