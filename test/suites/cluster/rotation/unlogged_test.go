@@ -18,7 +18,13 @@ import (
 const unloggedGuide guide = "install-without-an-audit-log"
 
 // TestInstallWithoutAnAuditLog uses mode all, whose pod changes its user when the log is connected.
-func TestInstallWithoutAnAuditLog(t *testing.T) {
+func TestInstallWithoutAnAuditLog(t *testing.T) { installWithoutAnAuditLog(t, "") }
+
+func TestInstallPartsWithoutAnAuditLog(t *testing.T) {
+	installWithoutAnAuditLog(t, "\nmode: parts\nvictorialogs: {url: \"http://victoria-logs.monitoring:9428\"}\n")
+}
+
+func installWithoutAnAuditLog(t *testing.T, moreValues string) {
 	need.SystemProgram(t, "prometheus", "prometheus")
 	need.SystemProgram(t, "curl", "curl")
 	s := &site{Node: node.Start(t)}
@@ -32,7 +38,11 @@ func TestInstallWithoutAnAuditLog(t *testing.T) {
 	s.Run(t, `kubectl create namespace shop; kubectl create namespace monitoring; kubectl create namespace mintlog
 		kubectl label namespace mintlog pod-security.kubernetes.io/enforce=restricted
 		cp -R deploy ~`)
-	s.write(t, "values.yaml", replace(t, unloggedGuide.block(t, "yaml", "source: disabled"), "image: {repository: "+imageRepository+"}", "mint: {attributionDeadline: 30s}"))
+	s.write(t, "values.yaml", replace(t, unloggedGuide.block(t, "yaml", "source: disabled"), "image: {repository: "+imageRepository+"}", "mint: {attributionDeadline: 30s}")+moreValues)
+	if strings.Contains(moreValues, "victorialogs") {
+		s.ImportVictoriaLogs(t)
+		s.Run(t, "sed 's/: logs}/: monitoring}/' deploy/examples/quickstart/victoria-logs.yaml | kubectl apply -f -")
+	}
 	s.installPrometheus(t)
 	s.loadAlertRules(t)
 	s.awaitAlert(t, "MintlogPartMissing")
@@ -74,11 +84,11 @@ func TestInstallWithoutAnAuditLog(t *testing.T) {
 	assert.Empty(t, s.query(t, `count_over_time(ALERTS{alertstate="firing"}[1d])`), "alerts that fired at any time")
 }
 
-// awaitNoAlert waits until no alert is pending or firing on the samples of mintlog's only pod after a time.
+// awaitNoAlert waits until no alert is pending or firing on the samples after a time.
 func (s *site) awaitNoAlert(t *testing.T, after time.Time) {
 	t.Helper()
 	settles(t, func() error {
-		if len(s.query(t, fmt.Sprintf("timestamp(mintlog_gaps_unaccepted offset 3s) > %d", after.Unix()))) != 1 {
+		if len(s.query(t, fmt.Sprintf("timestamp(mintlog_gaps_unaccepted offset 3s) > %d", after.Unix()))) == 0 {
 			return fmt.Errorf("mintlog was not scraped after %s", after)
 		}
 		if alerts := s.query(t, "ALERTS"); len(alerts) > 0 {
