@@ -137,15 +137,39 @@ func (s Server) Salt(ctx context.Context, role string) (string, error) {
 	return attributes["i"] + ":" + attributes["s"], nil
 }
 
+// Identify returns PostgreSQL or MySQL, for MariaDB too. PostgreSQL responds to a request for TLS with one byte, and MySQL
+// sends a longer greeting unasked. The connection is of no further use.
+func Identify(ctx context.Context, connection net.Conn) (Engine, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = connection.Close() })
+	if err := requestTLS(connection); err != nil {
+		return "", err
+	}
+	response := make([]byte, 16)
+	size, err := connection.Read(response)
+	if err != nil {
+		return "", fmt.Errorf("the server has not identified itself: %w", err)
+	}
+	if answer := string(response[:size]); answer == "S" || answer == "N" {
+		return PostgreSQL, nil
+	}
+	return MySQL, nil
+}
+
+func requestTLS(connection net.Conn) error {
+	request, err := (&pgproto3.SSLRequest{}).Encode(nil)
+	if err == nil {
+		_, err = connection.Write(request)
+	}
+	return err
+}
+
 func (s Server) startPostgresTLS(connection net.Conn) (net.Conn, error) {
 	if s.TLS == nil {
 		return connection, nil
 	}
-	request, err := (&pgproto3.SSLRequest{}).Encode(nil)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := connection.Write(request); err != nil {
+	if err := requestTLS(connection); err != nil {
 		return nil, err
 	}
 	var answer [1]byte

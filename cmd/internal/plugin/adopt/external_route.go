@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,9 +15,7 @@ import (
 )
 
 const (
-	// greetingTimeout is how long a server may stay silent before it counts as PostgreSQL. MySQL speaks first.
-	greetingTimeout = 3 * time.Second
-	tunnelTimeout   = 3 * time.Minute
+	tunnelTimeout = 3 * time.Minute
 	// tunnelLifetime ends the pod of a run that was killed.
 	tunnelLifetime = 2 * time.Hour
 	tunnelName     = "tunnel"
@@ -70,27 +67,17 @@ func probe(ctx context.Context, server database.Server, timeout time.Duration) (
 	return nil, failures
 }
 
-func identify(ctx context.Context, server *database.Server, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func identify(ctx context.Context, server *database.Server, dialTimeout time.Duration) error {
+	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	connection, err := server.Dial(ctx, server.Address())
+	connection, err := server.Dial(dialing, server.Address())
 	if err != nil {
 		return err
 	}
 	defer connection.Close()
-	if server.Engine != "" {
-		return nil
+	if server.Engine == "" {
+		server.Engine, err = database.Identify(ctx, connection)
 	}
-	if server.Engine = database.PostgreSQL; server.Port == server.Engine.DefaultPort() {
-		return nil
-	}
-	if err := connection.SetReadDeadline(time.Now().Add(greetingTimeout)); err != nil {
-		return err
-	}
-	if _, err = connection.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil
-	}
-	server.Engine = database.MySQL
 	return err
 }
 
