@@ -1,21 +1,25 @@
 //go:build cluster
 
 // Command writer opens a new PostgreSQL connection every $INTERVAL (50 ms) and inserts a row. It reads DATABASE_URL and PG*,
-// never retries, and appends the outcome of each attempt to /results/attempts.
+// never retries, and appends the outcome of each attempt to /results/attempts. A mysql:// URL selects MySQL, whose table must exist.
 package main
 
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
+	"fmt"
 	"log"
 	"net/http"
+	"net/url"
 	"os"
 	"os/signal"
 	"sync"
 	"syscall"
 	"time"
 
+	_ "github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -36,7 +40,10 @@ func main() {
 		log.Fatal(err)
 	}
 	results := log.New(file, "", 0)
-	if err := execute("CREATE TABLE IF NOT EXISTS writes (login text DEFAULT session_user)"); err != nil {
+	insert := func() error { return execute("INSERT INTO writes DEFAULT VALUES") }
+	if uri, err := url.Parse(os.Getenv("DATABASE_URL")); err == nil && uri.Scheme == "mysql" {
+		insert = func() error { return insertIntoMySQL(uri) }
+	} else if err := execute("CREATE TABLE IF NOT EXISTS writes (login text DEFAULT session_user)"); err != nil {
 		results.Fatal(err)
 	}
 	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
@@ -56,7 +63,7 @@ func main() {
 		}
 		attempts.Go(func() {
 			defer func() { <-slots }()
-			if err := execute("INSERT INTO writes DEFAULT VALUES"); err != nil {
+			if err := insert(); err != nil {
 				results.Print(err)
 			} else {
 				results.Print("ok")
@@ -65,12 +72,22 @@ func main() {
 	}
 }
 
-func execute(sql string) error {
+func insertIntoMySQL(uri *url.URL) error {
+	password, _ := uri.User.Password()
+	db, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)%s?timeout=20s&readTimeout=20s", uri.User.Username(), password, uri.Host, uri.Path))
+	if err != nil {
+		return err
+	}
+	_, err = db.Exec("INSERT INTO writes (login) VALUES (SUBSTRING_INDEX(CURRENT_USER(), '@', 1))")
+	return errors.Join(err, db.Close())
+}
+
+func execute(statement string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	connection, err := pgconn.Connect(ctx, os.Getenv("DATABASE_URL"))
 	if err != nil {
 		return err
 	}
-	return errors.Join(connection.Exec(ctx, sql).Close(), connection.Close(ctx))
+	return errors.Join(connection.Exec(ctx, statement).Close(), connection.Close(ctx))
 }
