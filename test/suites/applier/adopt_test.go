@@ -1,6 +1,9 @@
 package applier
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +25,7 @@ func (a *application) requireUnchanged(t *testing.T) {
 
 func (a *application) switchLogins(t *testing.T) login {
 	t.Helper()
-	arguments := []string{"switch", a.credential("blue"), a.credential("green"), "--to-secret=" + a.name + "-db", "--strict", "--address=" + a.address, "--database=" + a.name}
+	arguments := []string{"switch", a.credential("blue"), a.credential("green"), "--to-secret=" + a.name + "-db", "--strict", "--quiet-period=1s", "--address=" + a.address, "--database=" + a.name}
 	plugin(t.Context(), "", slices.Concat(arguments, a.tlsFlags())...).require(t, 0, "has all privileges of")
 	return a.loginIn(t, "-db")
 }
@@ -32,9 +35,12 @@ func TestAdoptSecret(t *testing.T) {
 		a := newApplication(t, s)
 		check := a.customize(t)
 		t.Run("nothing changes without an administrator, or in a dry run", func(t *testing.T) {
-			a.adopt(t, "--every=30d", "--engine=").require(t, 2, "pass --admin-user NAME, or --print-sql")
+			a.adopt(t, "--every=30d").require(t, 2, "pass --admin-user NAME, or --print-sql")
 			a.adopt(t, "--every=30d", "--dry-run", asAdministrator).require(t, 0, "Dry run")
 			a.adopt(t, "--every=30d", "--admin-user=nobody").require(t, 1, `logging in as "nobody"`)
+			if s.engine == "mariadb" {
+				a.adopt(t, "--every=30d", "--engine=mysql").require(t, 1, "--engine must be mariadb")
+			}
 			manifests := a.adopt(t, "--every=30d", "--dry-run", "-o=yaml").require(t, 0, "").out
 			assert.Contains(t, manifests, "--login-secret="+a.name+"-applier")
 			assert.Contains(t, manifests, "--strict\n")
@@ -84,8 +90,19 @@ func TestAdoptSecret(t *testing.T) {
 			require.NoError(t, a.kube.CoreV1().Secrets(tenant).Delete(t.Context(), a.name+"-applier", metav1.DeleteOptions{}))
 			a.adopt(t, "--prepare", asAdministrator).require(t, 0, "holds a login")
 			assert.False(t, a.works(t, stolen))
-			require.NoError(t, cluster().Sync(t.Context()))
 			a.must(t, a.switchLogins(t), check)
+		})
+		t.Run("the guide's SQL removes the logins", func(t *testing.T) {
+			guide, err := os.ReadFile(filepath.Join(cluster().Root(), "docs/guides/rotate-without-an-operator.md"))
+			require.NoError(t, err)
+			blocks := regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(guide), -1)
+			require.Len(t, blocks, 2)
+			removal := blocks[1][1]
+			if s.isPostgres() {
+				removal = blocks[0][1]
+			}
+			require.NoError(t, a.runScript(t.Context(), a.name, a.expand(strings.NewReplacer("orders", "<name>", " app ", " <old> ").Replace(removal))))
+			assert.False(t, a.works(t, a.loginIn(t, "-applier")))
 		})
 	})
 }

@@ -143,9 +143,8 @@ func (r run) require(t *testing.T, code int, message string) run {
 
 const asAdministrator = "--admin-user=dba"
 
-// adopt names the engine, unless a flag resets it, because detecting PostgreSQL on an unusual port takes seconds.
 func (a *application) adopt(t *testing.T, flags ...string) run {
-	arguments := []string{"adopt", "secret/" + a.name + "-app", "--address=" + a.address, "--engine=" + a.engine, "--yes", "--timeout=3m"}
+	arguments := []string{"adopt", "secret/" + a.name + "-app", "--address=" + a.address, "--yes", "--timeout=3m"}
 	r := plugin(t.Context(), administrator.password+"\n", slices.Concat(arguments, a.tlsFlags(), flags)...)
 	a.checkNoSecret(t, r.messages)
 	return r
@@ -183,8 +182,15 @@ func (a *application) startApplier(t *testing.T, flags ...string) *process.Proce
 	arguments = append(arguments, "--metrics-address=", "--kubeconfig="+a.kubeconfig(t, pod.ServiceAccountName))
 	applier, err := process.Start(t.Context(), process.Options{Name: "the applier", Path: cluster().Binary(), Arguments: arguments, LogFile: a.applierLog})
 	require.NoError(t, err)
-	t.Cleanup(applier.Kill)
+	t.Cleanup(func() { kill(applier) })
 	return applier
+}
+
+// kill spares a process that has ended, whose ID may have been reused.
+func kill(p *process.Process) {
+	if p.Running() {
+		p.Kill()
+	}
 }
 
 func (a *application) kubeconfig(t *testing.T, serviceAccount string) string {
