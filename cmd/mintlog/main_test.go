@@ -108,7 +108,7 @@ func TestAllTakesTheFlagsOfEveryPart(t *testing.T) {
 	all, _, err := command().Find([]string{"all"})
 	require.NoError(t, err)
 	for _, c := range command().Commands() {
-		if c.Flags().Lookup("metrics-address") == nil || c.Name() == "kms" || c.Name() == "page" || c.Name() == "stream-server" {
+		if c.Flags().Lookup("metrics-address") == nil || c.Name() == "kms" || c.Name() == "page" || c.Name() == "stream-server" || c.Name() == "applier" {
 			continue // it is no part: it does its work and ends; or it runs by itself always
 		}
 		c.Flags().VisitAll(func(flag *pflag.Flag) {
