@@ -58,6 +58,7 @@ var (
 		`take-ownership|hide-notes|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|attach|` + // helm's and kubectl's
 		`env-file|use-service-account-credentials|log-group-name|log-stream-name-prefix|filter-pattern|` + // docker's, kube-controller-manager's and aws's
 		`capabilities|event-hub|event-hub-rule|from-literal|logging|logs|namespace-name|parameter-overrides|query|region|resource|rights|sku|stack-name|template-file|` + // aws's and az's
+		`assume-role-policy-document|cluster-name|policy-document|policy-name|role-arn|role-name|` + // aws's
 		`clusterrole|role|group|user|batch|skip-column-names|execute|patch|signal|color|` + // of kubectl, mysql, nats-server and grep
 		`config|retain|name|tag|image|` + // kind's and docker's
 		`data-urlencode|bump-revision|mark-compacted|data-dir|initial-cluster|initial-advertise-peer-urls)$`)
