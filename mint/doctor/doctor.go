@@ -133,7 +133,7 @@ func (d *Doctor) checks() []check {
 		{name: "stream", look: d.lookAtStream},
 		{name: "archive", look: d.lookAtArchive},
 		{name: "coverage", look: d.checkCoverage},
-		{name: "histories", needs: []right{listSecrets}, look: d.lookAtHistories},
+		{name: "histories", needs: []right{listSecrets}, look: d.checkHistories},
 		{name: "api", look: d.checkAPI},
 		{name: "serving-certificate", needs: []right{getAPIService}, look: d.checkCertificate},
 		{name: "clocks", look: d.checkClocks},

@@ -363,7 +363,7 @@ func TestANewestOperationWithoutANameIsTold(t *testing.T) {
 		s := account("acme", "postgres-a", "one")
 		s.newest = ledger.Entry{ID: "x", Revision: 2, Operation: ledger.Mint, AuditID: "a", At: now.Add(-time.Hour)}
 		change(&s)
-		expect(t, doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{s}}), verdict, words...)
+		expect(t, doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{s}}, nil), verdict, words...)
 	}
 	f(OK, func(s *secret) { s.named = true }, "1 account has its newest")
 	f(Warn, func(*secret) {}, "1 account whose newest operation is unattributed: acme/postgres-a.one", "kubectl credentials history")

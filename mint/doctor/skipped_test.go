@@ -34,7 +34,7 @@ func TestSkippedChecks(t *testing.T) {
 		"metrics without ingest":   {projector.checkLogFormat(t.Context(), nil), true, "does not run ingest"},
 		"metrics of ingest":        {ingest.checkLogFormat(t.Context(), nil), false, "no records in the wrong format"},
 		"no probe has arrived yet": {[]Finding{judgeCoverage(justStarted, time.Time{}, now, time.Minute)}, true, "first probes"},
-		"only a recent mint":       {doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{justMinted}}), true, "older than " + settled.String()},
+		"only a recent mint":       {doctor.lookAtHistories(t.Context(), &cluster{secrets: []secret{justMinted}}, nil), true, "older than " + settled.String()},
 		"one part ran":             {[]Finding{skipped("first"), good("second"), skipped("third")}, false, "first"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -47,7 +47,8 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 	if err == nil {
 		f.gaps, err = d.Stream.Gaps(ctx)
 		stored, _ := d.readLosses(ctx) // without the acceptances, every open gap is reported
-		f.gaps = slices.DeleteFunc(stored.Accepted.Overlay(f.gaps), coverage.IsOngoing) // the coverage check reports that
+		// The coverage check reports a gap that still grows.
+		f.gaps = slices.DeleteFunc(stored.Accepted.Overlay(f.gaps), coverage.IsOngoing)
 	}
 	for began := time.Now(); err == nil; {
 		f.streams, f.after, err = d.Stream.Inspect(ctx)
@@ -183,13 +184,16 @@ func judgeRetention(keeps, wanted time.Duration) Finding {
 	return good("the archive responds and keeps events for %s; the mint server expects %s", days(keeps), days(wanted))
 }
 
+func (d *Doctor) checkHistories(ctx context.Context, c *cluster) []Finding {
+	stored, _ := d.readLosses(ctx) // if it is unreadable, every operation needs a name
+	return d.lookAtHistories(ctx, c, coverage.UpToNow(stored.Gaps, d.now()))
+}
+
 // lookAtHistories looks whether the newest operation of each account bears a name, once its event has had the time to come.
-func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster) []Finding {
+func (d *Doctor) lookAtHistories(ctx context.Context, c *cluster, gaps []gap.Gap) []Finding {
 	var unnamed []string
 	var newest *secret // of those of which nothing says why
 	named, notLogged, deadline := 0, 0, max(settled, d.AttributionDeadline)
-	stored, _ := d.readLosses(ctx) // if it is unreadable, every operation needs a name
-	gaps := coverage.UpToNow(stored.Gaps, d.now())
 	for i := range c.secrets {
 		s := &c.secrets[i]
 		missing, _ := coverage.Excuse(gaps, coverage.Change{Stored: s.newest.At, WrittenDirectly: s.writtenDirectly})
