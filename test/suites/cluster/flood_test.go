@@ -73,7 +73,7 @@ func (i *installation) startFlood(t *testing.T) (stop func() int64) {
 	t.Helper()
 	kubeconfig := i.do(t, fmt.Sprintf("kubeadm kubeconfig user --config /etc/kubernetes/kubeadm.yaml --client-name olga "+
 		"$(for _ in $(seq %d); do echo --org $(cat /proc/sys/kernel/random/uuid); done)", floodGroups))
-	client := multiplexedClientFor(t, i.Node, kubeconfig, i.APIServer())
+	client := multiplexedClientFor(t, i.Node, kubeconfig, node.FirstAPIServer)
 	ctx, cancel := context.WithCancel(t.Context())
 	var sent atomic.Int64
 	var running sync.WaitGroup
