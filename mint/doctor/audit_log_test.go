@@ -3,6 +3,8 @@ package doctor
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -43,6 +45,12 @@ func TestAuditLogCheck(t *testing.T) {
 			assert.True(t, findings[0].Skipped)
 		})
 	}
+	t.Run("of the components that --metrics names", func(t *testing.T) {
+		ingest := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, missing(1)) }))
+		defer ingest.Close()
+		d := &Doctor{Options: Options{Metrics: []string{ingest.URL}}}
+		expect(t, d.checkAuditLog(t.Context(), nil), Fail, "finds no audit log")
+	})
 	t.Run("unreadable metrics", func(t *testing.T) {
 		expect(t, judgeAuditLogs(parseScrape("ingest", nil, errors.New("timeout"))), Warn, "cannot read the metrics")
 	})

@@ -31,6 +31,9 @@ const (
 // TestFlood has one tenant send timed-out mints to an installation with the chart's default limits, while another mints.
 func TestFlood(t *testing.T) {
 	i := newInstallation(t)
+	// Without a request, VictoriaLogs gets almost no CPU on a saturated node.
+	i.createTenantAndArchive(t)
+	i.do(t, "kubectl set resources deployment/victoria-logs --namespace logs --requests cpu=250m")
 	i.installWithBuiltInStream(t)
 	i.startPrometheus(t, []*node.Node{i.Node})
 	i.do(t, `kubectl create namespace flooded; mintlog enroll flooded
