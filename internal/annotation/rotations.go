@@ -48,3 +48,6 @@ func ParseRotations(value string) (rotations []Rotation, err error) {
 	}
 	return rotations, nil
 }
+
+// AppliesLabel is on the objects of an applier, and has the name of its AccountSet.
+const AppliesLabel = "mintlog.github.io/applies"

@@ -78,7 +78,7 @@ func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string]
 	if err != nil {
 		return []Finding{unseen(err, "list credentials."+v1alpha1.GroupName)}
 	}
-	var overdue, unknown []string
+	var overdue, unknown, unapplied []string
 	monitored := map[string]bool{}
 	for _, c := range list.Items {
 		if c.Spec.TargetSecret != "" && c.Status.Password.ChangedAt != nil {
@@ -86,6 +86,9 @@ func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string]
 		}
 		if slices.ContainsFunc(c.Status.Findings, func(f v1alpha1.Finding) bool { return f.Type == v1alpha1.FindingRotationOverdue }) {
 			overdue = append(overdue, c.Namespace+"/"+c.Name)
+		}
+		if engine := c.Status.Engine; c.Spec.TargetSecret != "" && engine != nil && engine.State == v1alpha1.EngineFailed {
+			unapplied = append(unapplied, c.Namespace+"/"+c.Name)
 		}
 	}
 	for namespace, names := range byNamespace {
@@ -98,6 +101,12 @@ func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string]
 	if len(overdue) > 0 {
 		findings = append(findings, warn("read the log of the rotation's last Job (docs/guides/rotate-on-a-schedule.md#troubleshooting)", "rotation is more than two days late: %s", some(overdue)))
 	}
+	if len(unapplied) > 0 {
+		findings = append(findings, warn("kubectl credentials history shows why", "the database has not taken the newest password of: %s", some(unapplied)))
+	}
+	if stopped := d.stoppedAppliers(ctx); len(stopped) > 0 {
+		findings = append(findings, warn("check their pods and replicas (docs/reference/applier.md#status)", "no mint or revoke takes effect while these appliers do not run: %s", some(stopped)))
+	}
 	if len(suspended) > 0 {
 		findings = append(findings, warn("set spec.suspend to false, or remove the declaration", "nothing rotates while these CronJobs are suspended: %s", some(suspended)))
 	}
@@ -108,4 +117,18 @@ func (d *Doctor) checkRotatedLogins(ctx context.Context, byNamespace map[string]
 		return []Finding{good("%s on schedule", counted(len(monitored), "login is", "logins are"))}
 	}
 	return findings
+}
+
+// stoppedAppliers returns none if the caller may not list Deployments.
+func (d *Doctor) stoppedAppliers(ctx context.Context) (names []string) {
+	appliers, err := d.client.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: annotation.AppliesLabel})
+	if err != nil {
+		return nil
+	}
+	for _, applier := range appliers.Items {
+		if applier.Status.AvailableReplicas == 0 {
+			names = append(names, applier.Namespace+"/"+applier.Name)
+		}
+	}
+	return names
 }

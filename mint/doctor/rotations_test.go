@@ -27,6 +27,8 @@ func TestRotationsCheck(t *testing.T) {
 		"on schedule":           {declared, blue + "," + credential("orders.green", "Gap"), OK, "2 logins are on schedule"},
 		"overdue":               {declared, blue + "," + credential("orders.green", "RotationOverdue"), Warn, "two days late: shop/orders.green |"},
 		"suspended":             {declared, blue + "," + credential("orders.green", "Gap"), Warn, "suspended: shop/orders-rotation"},
+		"a stopped applier":     {declared, blue + "," + credential("orders.green", "Gap"), Warn, "appliers do not run: shop/orders-applier |"},
+		"a failed engine":       {declared, blue + "," + strings.Replace(credential("orders.green", "Gap"), `"status": {`, `"status": {"engine": {"state": "Failed"}, `, 1), Warn, "newest password of: shop/orders.green |"},
 		"a missing login":       {declared, blue, Warn, "whether these rotate: shop/orders.green |"},
 		"adopted by 0.5.0":      {"", blue, Warn, "no alert: shop/orders-rotation"},
 		"a huge annotation":     {declared + strings.Repeat(" ", 8192), blue, Warn, "at most 8192 bytes"},
@@ -44,6 +46,10 @@ func TestRotationsCheck(t *testing.T) {
 						"metadata": {"namespace": "shop", "name": "orders-rotation", "labels": {"mintlog.github.io/rotates": "orders"}},
 						"spec": {"suspend": %t, "jobTemplate": {"spec": {"template": {"spec": {"containers": [{"args": ["switch", "orders.blue", "orders.green"]}]}}}}}}]}`,
 						name == "suspended")
+				case "deployments":
+					available := map[bool]int{false: 1, true: 0}[name == "a stopped applier"]
+					fmt.Fprintf(w, `{"apiVersion": "apps/v1", "kind": "DeploymentList", "items": [{
+						"metadata": {"namespace": "shop", "name": "orders-applier"}, "status": {"availableReplicas": %d}}]}`, available)
 				case "credentials":
 					fmt.Fprintf(w, `{"kind": "CredentialList", "items": [%s]}`, c.credentials)
 				default:

@@ -229,5 +229,9 @@ func (a *adoption) outcome(plan *adopt.Plan) string {
 	case !plan.OldLoginEnabled():
 		return fmt.Sprintf("The rotation of %s is set to every %s.", r.Target().Describe(), r.Every)
 	}
-	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(a.client, r, append(a.external.given(), "--disable-old-login")...))
+	flags := append(a.external.given(), "--disable-old-login")
+	if r.External != nil && a.external.administrator == "" {
+		flags = append(flags, "--print-sql")
+	}
+	return fmt.Sprintf("The rotation of %s is set to every %s. The old login still works; to disable it, run: %s", r.Target().Describe(), r.Every, adoptCommand(a.client, r, flags...))
 }

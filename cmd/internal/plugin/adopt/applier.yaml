@@ -18,10 +18,10 @@ apiVersion: apps/v1
 kind: Deployment
 spec:
   selector:
-    matchLabels: {mintlog.github.io/applies: {{json .AccountSet}}}
+    matchLabels: {mintlog.github.io/applies: {{json .AccountSet}}, app.kubernetes.io/name: mintlog-applier}
   template:
     metadata:
-      labels: {mintlog.github.io/applies: {{json .AccountSet}}, policy.cozystack.io/allow-to-apiserver: "true"}
+      labels: {mintlog.github.io/applies: {{json .AccountSet}}, app.kubernetes.io/name: mintlog-applier, policy.cozystack.io/allow-to-apiserver: "true"}
     spec:
       serviceAccountName: {{json .Name}}
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}

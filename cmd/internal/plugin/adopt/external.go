@@ -67,6 +67,7 @@ func (a *Adopter) observeServer(ctx context.Context, s *State) error {
 	if err != nil {
 		return fmt.Errorf("secret/%s %w", s.owner.Name, err)
 	}
+	a.External.Server = completeFromURI(a.External.Server, consumer.DataOf(s.owner))
 	if err := a.reachServer(ctx, s.mintServer.Pod); err != nil {
 		return err
 	}
@@ -90,8 +91,10 @@ func (a *Adopter) inspect(ctx context.Context, s *State) error {
 	server := s.server
 	var session database.Session
 	asker := consumer.Data(dataOf(s.target)).Login()
+	var currentFailure error
 	if holdsLogin(s.target) {
-		if current, err := server.Connect(ctx, asker); err == nil {
+		var current database.Session
+		if current, currentFailure = server.Connect(ctx, asker); currentFailure == nil {
 			defer current.Close()
 			session, server.targetWorks = current, true
 		}
@@ -101,8 +104,17 @@ func (a *Adopter) inspect(ctx context.Context, s *State) error {
 		defer old.Close()
 		session, asker = old, server.oldLogin
 	}
+	if session == nil && currentFailure != nil {
+		return fmt.Errorf("neither login works at %s. %q of secret/%s: %w. %q of secret/%s: %w%s", server.Address(),
+			asker.Username, a.Secret, currentFailure, server.oldLogin.Username, s.owner.Name, err,
+			cmp.Or(connectionAdvice(currentFailure), " (see docs/reference/applier.md#if-neither-login-works)"))
+	}
 	if session == nil {
-		return fmt.Errorf("logging in to %s as %q, with the password in secret/%s: %w%s", server.Address(), server.oldLogin.Username, s.owner.Name, err, connectionAdvice(err))
+		advice := connectionAdvice(err)
+		if advice == "" && a.tunnel == "" {
+			advice = " (if the password is right, the server may admit only the cluster's addresses: pass --via-pod)"
+		}
+		return fmt.Errorf("logging in to %s as %q, with the password in secret/%s: %w%s", server.Address(), server.oldLogin.Username, s.owner.Name, err, advice)
 	}
 	if s.isMySQL() {
 		return a.inspectMySQL(ctx, s, session)
@@ -119,7 +131,7 @@ func connectionAdvice(err error) string {
 	case strings.Contains(text, "SQLSTATE 3D000"):
 		return " (name the application's database with --database)"
 	}
-	return " (if the server admits only the cluster's addresses, pass --via-pod)"
+	return ""
 }
 
 // readServiceSelector returns nil unless the address is that of a Service in the namespace.
@@ -194,10 +206,17 @@ func (a *Adopter) runStatements(ctx context.Context, statements []string) error 
 	for _, statement := range statements {
 		if _, err := session.Query(ctx, statement); err != nil {
 			firstLine, _, _ := strings.Cut(statement, "\n")
-			return errors.New(database.Redact(fmt.Sprintf("%v, in: %.160s", err, firstLine)))
+			return errors.New(database.Redact(fmt.Sprintf("%v, in: %.160s%s", err, firstLine, a.statementAdvice(err))))
 		}
 	}
 	return nil
+}
+
+func (a *Adopter) statementAdvice(err error) string {
+	if !strings.Contains(err.Error(), "Operation CREATE USER failed") {
+		return ""
+	}
+	return fmt.Sprintf(" (that name is taken: delete secret/%s, and choose other names with --logins)", a.applierName())
 }
 
 // tryStatements runs PostgreSQL's statements and rolls them back. MySQL cannot do that, and is only asked whether the

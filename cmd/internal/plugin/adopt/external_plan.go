@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/mintlog/mintlog/cmd/internal/database"
+	"github.com/mintlog/mintlog/internal/annotation"
 )
 
 //go:embed applier.yaml
@@ -18,7 +19,7 @@ var applierTemplate string
 
 const (
 	// appliesLabel is on the applier's objects, and has the name of their AccountSet.
-	appliesLabel = "mintlog.github.io/applies"
+	appliesLabel = annotation.AppliesLabel
 	// adoptedAnnotation is on the applier's Secret, and has the name of the owner's.
 	adoptedAnnotation = "mintlog.github.io/adopted"
 )

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -41,7 +42,7 @@ func (a *Adopter) reachServer(ctx context.Context, mintlog corev1.PodSpec) (err 
 		return a.exec(ctx, a.tunnel, tunnelName, []string{"/mintlog", "applier", "tunnel", address}, in, out)
 	})
 	if a.server, err = probe(ctx, server, tunnelTimeout); err != nil {
-		return fmt.Errorf("a pod in %s cannot reach %s: %w", a.Namespace, server.Host, err)
+		return fmt.Errorf("a pod in %s cannot reach %s: %s", a.Namespace, server.Host, strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
 	return nil
 }
@@ -95,6 +96,7 @@ func (a *Adopter) startTunnel(ctx context.Context, mintlog corev1.PodSpec) error
 	}
 	pod := &corev1.Pod{ObjectMeta: deployment.Spec.Template.ObjectMeta, Spec: deployment.Spec.Template.Spec}
 	pod.GenerateName = a.Cluster + "-tunnel-"
+	pod.Labels["app.kubernetes.io/name"] = "mintlog-tunnel" // so that the applier's Deployment does not select it
 	pod.Spec.ServiceAccountName, pod.Spec.AutomountServiceAccountToken = "", new(false)
 	pod.Spec.RestartPolicy, pod.Spec.ActiveDeadlineSeconds = corev1.RestartPolicyNever, new(int64(tunnelLifetime.Seconds()))
 	container := &pod.Spec.Containers[0]

@@ -43,6 +43,24 @@ func TestFindLogin(t *testing.T) {
 	}
 }
 
+func TestCompleteFromURI(t *testing.T) {
+	for name, c := range map[string]struct {
+		uri         string
+		given, want uint16
+	}{
+		"its port":             {uri: "postgres://app:pw@db:6432/shop", want: 6432},
+		"its scheme's default": {uri: "mysql://app:pw@db/shop", want: 3306},
+		"a port that is given": {uri: "mysql://app:pw@db:3307/shop", given: 3306, want: 3306},
+		"another host":         {uri: "postgres://app:pw@pooler:6432/shop"},
+		"another service":      {uri: "redis://db:6379"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := completeFromURI(database.Server{Host: "db", Port: c.given}, consumer.Data{"url": []byte(c.uri)})
+			assert.Equal(t, c.want, server.Port)
+		})
+	}
+}
+
 func TestMySQLAccountCopy(t *testing.T) {
 	const old = "`app`@`%`"
 	t.Run("grants", func(t *testing.T) {
@@ -112,6 +130,32 @@ func TestExternalPlan(t *testing.T) {
 		w.server.podLabels = map[string]string{"app": "db"}
 		assert.Negative(t, stepIndex(w.plan(), "Point statefulset/db"))
 		assert.Positive(t, stepIndex(w.plan(), "Point deployment/orders"))
+		notes := strings.Join(w.plan().Notes, "\n")
+		assert.Contains(t, notes, "statefulset/db is the database")
+		assert.NotContains(t, notes, "deployment/orders is the database")
+	})
+	t.Run("what may tell the logins apart is a note", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.server.suspects = []string{"a function uses session_user"}
+		assert.Contains(t, w.plan().Notes, w.server.suspects[0])
+	})
+	t.Run("a resumed run takes over only a member of the old login", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.server.applierLogsIn = true
+		w.roles["orders_blue"] = databaseRole{Login: true, MemberOf: []string{"app"}}
+		assert.Empty(t, w.plan().Obstacles)
+		w.roles["orders_blue"] = databaseRole{Login: true}
+		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "the role orders_blue exists")
+	})
+	t.Run("the SQL names its client", func(t *testing.T) {
+		assert.Equal(t, "in the database shop on db:5432, with psql", newExternalWorld(t).plan().SQLPlace())
+	})
+	t.Run("only a resumed run takes over MySQL accounts", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.server.Engine, w.server.account.host, w.kinds = database.MySQL, "%", []string{"ExternalMySQL"}
+		assert.Contains(t, w.plan().SQL(), "CREATE USER `orders_blue`")
+		w.server.applierLogsIn = true
+		assert.Contains(t, w.plan().SQL(), "CREATE USER IF NOT EXISTS `orders_blue`")
 	})
 	t.Run("GitOps stops the move, but not the printed SQL", func(t *testing.T) {
 		w := newExternalWorld(t)
@@ -135,11 +179,14 @@ func TestExternalPlan(t *testing.T) {
 	})
 	for want, change := range map[string]func(*world){
 		"definitions.externalPostgres=true": func(w *world) { w.kinds = []string{"Postgres"} },
-		"has no applier":                    func(w *world) { w.mintServer.Pod.Containers[0].Image = "mintlog:0.7.0" },
-		"must have at most 63 characters":   func(w *world) { w.request.Logins[0] = strings.Repeat("a", 60) },
-		"no pg_hba rule admits orders_app":  func(w *world) { w.server.notAdmitted = []string{"orders_blue", "orders_applier"} },
-		"the role orders_applier exists":    func(w *world) { w.roles["orders_applier"] = databaseRole{} },
-		"was not created by this command":   func(w *world) { w.server.applierSecret = w.parse("{kind: Secret, metadata: {name: orders-applier}}") },
+		"is an administrator": func(w *world) {
+			w.roles[w.server.oldLogin.Username] = databaseRole{Login: true, Administrator: true}
+		},
+		"has no applier":                   func(w *world) { w.mintServer.Pod.Containers[0].Image = "mintlog:0.7.0" },
+		"must have at most 63 characters":  func(w *world) { w.request.Logins[0] = strings.Repeat("a", 60) },
+		"no pg_hba rule admits orders_app": func(w *world) { w.server.notAdmitted = []string{"orders_blue", "orders_applier"} },
+		"the role orders_applier exists":   func(w *world) { w.roles["orders_applier"] = databaseRole{} },
+		"was not created by this command":  func(w *world) { w.server.applierSecret = w.parse("{kind: Secret, metadata: {name: orders-applier}}") },
 		"the adoption of secret/orders:": func(w *world) {
 			w.server.applierSecret = w.parse("{kind: Secret, metadata: {name: orders-applier, labels: {" + appliesLabel + ": orders}, annotations: {" + adoptedAnnotation + ": orders}}}")
 		},

@@ -293,6 +293,8 @@ func (s *situation) finish() Step {
 	switch {
 	case s.old == nil:
 		step.Report = append(step.Report, "Nothing to revoke: secret/"+s.Secret+" is not known to have held the other login.")
+	case !s.Restarts() && s.old.Revoked:
+		step.Report = append(step.Report, "Nothing to revoke: "+s.old.Credential+" is revoked already.")
 	case !s.Restarts():
 		step.Report = append(step.Report, "Did not revoke "+s.old.Credential+", because no workload was restarted. Its password works until the next switch.")
 	case !s.old.Revoked && keptBecause != "":
