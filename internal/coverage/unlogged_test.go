@@ -121,6 +121,25 @@ func TestUnloggedTime(t *testing.T) {
 		installed := s.now.Add(-time.Hour)
 		assert.Equal(t, installed, (&LogSetting{IsDisabled: true}).Reconcile(nil, s.probing, installed, s.now)[0].From)
 	})
+	t.Run("lasts until the deadline while the connected log has not arrived", func(t *testing.T) {
+		s, _ := disabledForAnHour()
+		for range 2 { // each connection gets its own deadline
+			projector := s.projectors[0]
+			projector.IsDisabled = false
+			s.run(2 * testInterval)
+			_, isUnlogged := UnloggedSince(s.gaps)
+			assert.True(t, isUnlogged)
+			projector.IsDisabled = true
+			s.run(time.Hour)
+		}
+	})
+	t.Run("begins no earlier than the previous one has ended", func(t *testing.T) {
+		s := newSimulation(true)
+		ended := s.now.Add(-testDeadline * 3 / 4)
+		earlier := gap.Gap{Source: unloggedSource, From: s.now.Add(-time.Hour), Until: ended, FoundAt: s.now.Add(-time.Hour)}
+		s.probing.RequiredFrom = earlier.From
+		assert.Equal(t, ended, (&LogSetting{IsDisabled: true}).Reconcile([]gap.Gap{earlier}, s.probing, time.Time{}, s.now)[0].From)
+	})
 	t.Run("does not silence an earlier outage", func(t *testing.T) {
 		s := newSimulation(true)
 		s.deploy(false, true)

@@ -141,7 +141,7 @@ func judgeGaps(list []gap.Gap) []Finding {
 	if len(open) == 0 {
 		return nil
 	}
-	return []Finding{warn("mintlog replay over that time, if another pipeline archives the audit log too; mintlog gaps lists them, and mintlog gaps accept accepts a loss", "%s open in audit logs: %s", counted(len(open), "gap is", "gaps are"), some(open))}
+	return []Finding{warn("mintlog gaps says which of them mintlog replay can close, and mintlog gaps accept accepts the others", "%s open in audit logs: %s", counted(len(open), "gap is", "gaps are"), some(open))}
 }
 
 // settled is the age from which an operation's event should be in the archive, and its name in the history.

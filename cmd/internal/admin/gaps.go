@@ -53,7 +53,8 @@ there within 30 seconds. With -o json it prints one object per line.`,
 				}
 				return printGapsJSON(c.OutOrStdout(), slices.DeleteFunc(list, coverage.IsOngoing))
 			}
-			if err = printGaps(c.OutOrStdout(), list); err == nil && len(coverage.Outstanding(list)) > 0 {
+			acceptable := slices.DeleteFunc(coverage.Outstanding(list), coverage.IsOngoing)
+			if err = printGaps(c.OutOrStdout(), list); err == nil && len(acceptable) > 0 {
 				_, err = fmt.Fprintln(c.OutOrStdout(), "If the events are lost for good, run mintlog gaps accept.")
 			}
 			return err
@@ -108,8 +109,10 @@ func printGaps(out io.Writer, list []gap.Gap) error {
 	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsHole) {
 		advice += "\nA gap in archive:probes disappears if its probes still arrive. Run mintlog doctor. If you have saved that audit log, run mintlog replay --log FILE.\n"
 	}
-	if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsUnlogged) {
-		advice += "\nA gap in ingest:disabled ends when the audit log is connected. If kube-apiserver logged that time, mintlog replay --log FILE supplies the names.\n"
+	if _, isUnlogged := coverage.UnloggedSince(list); isUnlogged {
+		advice += "\nThe newest gap in ingest:disabled ends when the audit log is connected. It cannot be accepted before.\n"
+	} else if slices.ContainsFunc(coverage.Outstanding(list), coverage.IsUnlogged) {
+		advice += "\nNo replay closes a gap in ingest:disabled, so accept it. If kube-apiserver logged that time, mintlog replay --log FILE first supplies the names.\n"
 	}
 	_, err := io.WriteString(out, advice)
 	return err
