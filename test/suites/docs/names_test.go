@@ -55,7 +55,7 @@ var (
 	theirs = regexp.MustCompile(`^(audit-(log|policy|webhook)-.*|requestheader-.*|` + // kube-apiserver's
 		`namespace|filename|create-namespace|values|for|timeout|type|patch-file|raw|minify|flatten|output|subresource|as|as-group|list|selector|field-selector|all-namespaces|recursive|` + // kubectl's and helm's
 		`bound-object-(kind|name)|duration|set|from-file|server-side|host|username|command|` +
-		`take-ownership|hide-notes|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|attach|` + // helm's and kubectl's
+		`take-ownership|hide-notes|force-conflicts|overwrite|install|reuse-values|cascade|from|stdin|from-env-file|attach|previous|` + // helm's and kubectl's
 		`env-file|use-service-account-credentials|log-group-name|log-stream-name-prefix|filter-pattern|` + // docker's, kube-controller-manager's and aws's
 		`capabilities|event-hub|event-hub-rule|from-literal|logging|logs|namespace-name|parameter-overrides|query|region|resource|rights|sku|stack-name|template-file|` + // aws's and az's
 		`assume-role-policy-document|cluster-name|policy-document|policy-name|role-arn|role-name|` + // aws's
