@@ -19,9 +19,11 @@ type Log struct {
 	// Events are those that ingest would publish, without probes.
 	Events []event.Event
 	// More yields further events in batches, for files that are too large to keep decoded. It may be nil.
-	More    iter.Seq2[[]event.Event, error]
-	Saved   coverage.SavedLog
-	Probing coverage.Probing // zero if it is not known
+	More iter.Seq2[[]event.Event, error]
+	// Saved is only for mintlog's own commands.
+	Saved coverage.SavedLog
+	// Probing is zero if it is not known. It is only for mintlog's own commands.
+	Probing coverage.Probing
 	// Unreadable is set if a part of the files could not be read. The events are still published, but close no gap.
 	Unreadable error
 	// IsVouchedFor replays files that show no sign of this installation.

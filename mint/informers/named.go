@@ -40,7 +40,7 @@ type namedWatch struct {
 	joining bool
 }
 
-// NamedAccess returns the Secrets that are granted by name in a namespace.
+// NamedAccess returns the Secrets that are granted by name in a namespace. It is only for mintlog's own commands.
 func (c *Cluster) NamedAccess(namespace string) namedaccess.Grant {
 	if n := c.namespace(namespace); n != nil {
 		return *n.named.grant.Load()

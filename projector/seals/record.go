@@ -53,9 +53,9 @@ type Record struct {
 	//
 	// Deprecated: The archive's watermarks show how far it has come.
 	BehindSince time.Time
-	// Probing is zero if the projector sends no probes.
+	// Probing is zero if the projector sends no probes. It is only for mintlog's own commands.
 	Probing coverage.Probing
-	// ChangeRows says which changes must have rows. A projector before 0.4.0 removes it.
+	// ChangeRows says which changes must have rows. A projector before 0.4.0 removes it. It is only for mintlog's own commands.
 	ChangeRows change.Span
 }
 
@@ -130,6 +130,7 @@ func (r *Record) TrustedKeys() []ed25519.PublicKey {
 
 // Coverage returns what the record and the watermarks from from on say about the archive. It must come before the query for
 // events, because a watermark vouches only for what VictoriaLogs shows after it. A deadline of zero is the default.
+// It is only for mintlog's own commands.
 func (r *Record) Coverage(ctx context.Context, archived *archive.Archive, from, now time.Time, deadline time.Duration) (known coverage.Archive, err error) {
 	known = coverage.Archive{Now: now, Installed: r.Created, Gaps: r.Gaps, Lost: r.Probing.Lost, Patience: r.Probing.Patience(deadline)}
 	if len(r.Keys) == 0 && !r.HasGaps { // the ConfigMap was not read

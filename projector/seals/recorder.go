@@ -32,8 +32,10 @@ type Recorder struct {
 	// Refold rewrites one account's history from the stored evidence.
 	Refold func(ctx context.Context, namespace, credential string) error
 	Log    *slog.Logger
-	Prober coverage.Prober // nil: no probes are sent
+	// Prober is only for mintlog's own commands. If it is nil, no probes are sent.
+	Prober coverage.Prober
 	// AuditLog says whether the installation reads an audit log. The time without one is recorded as a gap.
+	// It is only for mintlog's own commands.
 	AuditLog coverage.LogSetting
 
 	unaccepted *prometheus.GaugeVec // without labels, so that it can be absent

@@ -1,7 +1,7 @@
 // Package archive keeps audit events in VictoriaLogs, in the flat shape that Cozystack's own pipeline writes, so that
 // one query serves both, and reads them back as the events they were. It signs them in batches, and verifies them.
 //
-// This package is the public API. Each job has a package under internal, which documents the fields of the aliased types.
+// This package is the public API. Each job has a package under internal. The comment of each alias repeats its declaration.
 package archive
 
 import (
@@ -25,13 +25,6 @@ type Archive struct{ rows search.Archive }
 func New(baseURL, cluster string, client *http.Client) *Archive {
 	return &Archive{*search.New(baseURL, cluster, client)}
 }
-
-type (
-	// Access selects a VictoriaLogs tenant and the credentials for it.
-	Access = vlogs.Access
-	// A Tenant is a VictoriaLogs tenant. The zero value is the default tenant.
-	Tenant = vlogs.Tenant
-)
 
 // ParseTenant reads ACCOUNT or ACCOUNT:PROJECT. The empty string is the default tenant.
 func ParseTenant(text string) (Tenant, error) { return vlogs.ParseTenant(text) }

@@ -69,17 +69,20 @@ func NewestSeals(ctx context.Context, s *stream.Stream) (Heads, ed25519.PublicKe
 
 // NewestKey returns the key that signed the last batch, even if VictoriaLogs has not stored that batch yet. It returns
 // stream.ErrNotFound if nothing has been signed.
+// It is only for mintlog's own commands.
 func NewestKey(ctx context.Context, s *stream.Stream) (ed25519.PublicKey, error) {
 	return writer.NewestKey(ctx, s)
 }
 
 // ProvenFrom returns the start of a period in which probes got through, according to the archiver that wrote the last
 // batch. It is zero if that archiver has seen none.
+// It is only for mintlog's own commands.
 func ProvenFrom(ctx context.Context, s *stream.Stream) (time.Time, error) {
 	return writer.ProvenFrom(ctx, s)
 }
 
 // ChangeRowSpan returns which changes have their rows, according to the archiver that wrote the last batch.
+// It is only for mintlog's own commands.
 func ChangeRowSpan(ctx context.Context, s *stream.Stream) (change.Span, error) {
 	return writer.ChangeRowSpan(ctx, s)
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/mintlog/mintlog/store/gap"
 )
 
-// A Query says which events are asked for. Empty fields ask for any.
-type Query = search.Query
-
 // Query calls handle with every event that the query asks for, newest first by time of reception (which of two of the
 // same microsecond comes first is left open), each once however often it was inserted, marked with Source "archive". It
 // stops at handle's first error and returns that. If the archive has keys, contradicted events are left out.
@@ -25,9 +22,6 @@ func (a *Archive) Query(ctx context.Context, q Query, handle func(event.Event) e
 	return a.rows.Query(ctx, q, handle)
 }
 
-// ChangeOptions say how events are turned into changes.
-type ChangeOptions = search.ChangeOptions
-
 // ListChanges calls handle with every change that the query selects, newest first, and returns handle's first error.
 func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, handle func(*attribution.Change) error) error {
 	return a.rows.ListChanges(ctx, q, o, handle)
@@ -37,9 +31,6 @@ func (a *Archive) ListChanges(ctx context.Context, q Query, o ChangeOptions, han
 func ChangesOf(events []event.Event, q Query, o ChangeOptions, handle func(*attribution.Change) error) error {
 	return search.ChangesOf(events, q, o, handle)
 }
-
-// An Index lists the names that occur in a set of events, each list sorted.
-type Index = search.Index
 
 // IndexOf returns the names in those events that the query selects.
 func IndexOf(events []event.Event, q Query) (index Index) {
@@ -56,9 +47,6 @@ func (a *Archive) Names(ctx context.Context, namespace string) ([]string, error)
 	return a.rows.Names(ctx, namespace)
 }
 
-// SecretRows describes the rows that SecretRequests found.
-type SecretRows = search.SecretRows
-
 // SecretRequests calls handle with the events that name a Secret, its credential, or a collection that could include
 // it. They come unordered, with duplicates, and unverified. Of the query it uses the period and the namespace.
 func (a *Archive) SecretRequests(ctx context.Context, q Query, name string, handle func(event.Event)) (SecretRows, error) {
@@ -74,7 +62,7 @@ func (a *Archive) RequestsBy(ctx context.Context, start time.Time, text string, 
 
 // Survey adds to what is known about the archive its retention, its oldest and newest rows, and the batches that it
 // lacks, as far as they matter for the query's range. heads are the newest seals as they were recorded elsewhere, or nil.
-// It counts seals and checks neither signatures nor rows: Verify does that.
+// It counts seals and checks neither signatures nor rows: Verify does that. It is only for mintlog's own commands.
 //
 // Deprecated: Other modules cannot create its last argument. Use Verify, or "mintlog who -o json".
 func (a *Archive) Survey(ctx context.Context, q Query, heads Heads, known *coverage.Archive) error {
@@ -82,6 +70,7 @@ func (a *Archive) Survey(ctx context.Context, q Query, heads Heads, known *cover
 }
 
 // Watermarks returns what the probes prove about the time from from on, by the rows that a trusted key has signed.
+// It is only for mintlog's own commands.
 func (a *Archive) Watermarks(ctx context.Context, from time.Time, trusts func(ed25519.PublicKey) bool) (coverage.Watermarks, error) {
 	return a.rows.Watermarks(ctx, from, trusts)
 }
@@ -98,19 +87,12 @@ func (a *Archive) ClustersOf(ctx context.Context, g gap.Gap) ([]string, error) {
 	return a.rows.ClustersOf(ctx, g)
 }
 
-// Replayed says how far a replay came.
-type Replayed = search.Replayed
-
 // ReplayInto publishes the events that the query asks for, the newest first, in bounded batches, each marked with Source
 // "archive". It tells of its progress behind each batch. A page that the archive fails to answer is asked for again for
 // about two minutes; an error of publish ends the replay.
 func (a *Archive) ReplayInto(ctx context.Context, q Query, publish func(context.Context, []event.Event) error, tell func(Replayed)) (Replayed, error) {
 	return a.rows.ReplayInto(ctx, q, publish, tell)
 }
-
-// A Witness is what pipelines other than ours wrote of an audit log within a stretch of time. What our own archiver
-// wrote came from our own ingest, and proves nothing of what that has missed.
-type Witness = search.Witness
 
 // Witness looks whether other pipelines wrote events of any kind from just before a stretch of time until just after it,
 // and were never silent for longer than allowed, which is at least a second.

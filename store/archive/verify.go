@@ -7,9 +7,6 @@ import (
 	"github.com/mintlog/mintlog/store/archive/internal/checker"
 )
 
-// VerifyOptions say against what an archive is checked.
-type VerifyOptions = checker.VerifyOptions
-
 // Verify checks what VictoriaLogs has, one day after the other, newest first.
 func (a *Archive) Verify(ctx context.Context, o VerifyOptions) (Verdict, error) {
 	return checker.Verify(ctx, &a.rows, o)
@@ -26,15 +23,6 @@ func VerifyExportFunc(cluster string, open func() (io.ReadCloser, error), o Veri
 	return checker.VerifyExportFunc(cluster, open, o)
 }
 
-// A Verdict is what became of an archive.
-type Verdict = checker.Verdict
-
-// A Difference is what was done to rows of one namespace and one day.
-type Difference = checker.Difference
-
-// A Fault is a way in which an archive can differ from what was signed.
-type Fault = checker.Fault
-
 // The faults.
 const (
 	Removed       = checker.Removed
@@ -42,12 +30,6 @@ const (
 	Inserted      = checker.Inserted
 	Contradicting = checker.Contradicting
 )
-
-// A Doubt is something that could not be verified, but is no evidence of tampering.
-type Doubt = checker.Doubt
-
-// A Reason says why something could not be verified.
-type Reason = checker.Reason
 
 // The reasons.
 const (

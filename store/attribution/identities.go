@@ -58,6 +58,7 @@ func Components(users []string) Identities {
 func InNamespace(namespace string) Identities { return Identities{prefix: NamespacePrefix(namespace)} }
 
 // WithCozystack also recognizes the Secret writes of Cozystack's API, controller and migration, by their exact usernames.
+// It is only for mintlog's own commands.
 func (i Identities) WithCozystack(users cozystack.Users) Identities {
 	i.cozystack = users
 	return i
