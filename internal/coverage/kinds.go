@@ -128,7 +128,7 @@ var Kinds = []Kind{
 	{
 		Source:        ChangeRowsSource,
 		CanBeAccepted: true,
-		Cause:         "Requests for one account exceeded the [archiver's limit](limits.md#floods), and got no change rows. Their events are archived.",
+		Cause:         "Requests for one account exceeded the [archiver's limit](performance.md#floods), and got no change rows. Their events are archived.",
 		Action:        "Stop the client that it names, and accept it.",
 	},
 	{

@@ -57,7 +57,7 @@ func judgeFlood(events []event.Event) []cause {
 	if rate < floodRate {
 		return nil
 	}
-	finding := warn("stop that client, or limit it with a FlowSchema (docs/reference/limits.md#floods)",
+	finding := warn("stop that client, or limit it with a FlowSchema (docs/reference/performance.md#floods)",
 		"%q sent %.0f failing requests a second from %q to the namespace %q, until at least %s",
 		newest.User.Username, rate, attribution.Address(newest), newest.ObjectRef.Namespace, newest.RequestReceivedTimestamp.UTC().Format(time.RFC3339))
 	return []cause{{Finding: finding, check: "archive"}}

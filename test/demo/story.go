@@ -48,7 +48,7 @@ The demo starts temporary servers on this machine. Each prompt shows the user wh
 
 func (s *story) goOn() {
 	fmt.Fprint(s.out, `
-To experiment with the same servers, run "make sandbox". To install mintlog on a cluster, see docs/tutorials/mint-a-first-password.md.
+To experiment with the same servers, run "make sandbox". To install mintlog on a cluster, see docs/tutorials/rotate-a-first-password.md.
 README.md lists the other pages of the manual.
 `)
 }

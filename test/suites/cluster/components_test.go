@@ -19,8 +19,7 @@ func TestSeparateComponents(t *testing.T) {
 	i.useNATS(t)
 	i.step(t, "install", func(t *testing.T) {
 		i.follow(t, "guides/install.md", "Install")
-		i.awaitAPI(t)
-		i.follow(t, "tutorials/mint-a-first-password.md", "Declare accounts")
+		i.declareAccountSet(t)
 	})
 	i.step(t, "reinstall under another name with Helm 3", func(t *testing.T) {
 		const key = "kubectl get secret mintlog-archive-key --namespace mintlog -o jsonpath='{.data.key}' | sha256sum"
@@ -46,8 +45,7 @@ func TestGitOps(t *testing.T) {
 			i.step(t, "first apply", func(t *testing.T) {
 				i.follow(t, "guides/install-with-gitops.md", "kubectl")
 				i.do(t, "kubectl delete lease mintlog-accounts --namespace mintlog --ignore-not-found") // Argo CD never applies it
-				i.awaitAPI(t)
-				i.follow(t, "tutorials/mint-a-first-password.md", "Declare accounts")
+				i.declareAccountSet(t)
 			})
 			i.step(t, "second apply", func(t *testing.T) {
 				const state = `kubectl get secrets --namespace mintlog -o jsonpath='{.items[*].data}' | sha256sum

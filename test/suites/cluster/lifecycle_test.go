@@ -14,13 +14,10 @@ func TestSinglePodLifecycle(t *testing.T) {
 	const upgrade = "helm upgrade --install mintlog deploy/chart/mintlog --namespace mintlog --values values.yaml"
 
 	i.step(t, "quickstart", func(t *testing.T) {
+		i.createTenantAndArchive(t)
 		i.do(t, "helm package deploy/chart/mintlog --destination build/release") // as make release does
-		for _, heading := range []string{"Install mintlog", "Declare accounts", "Mint a password"} {
-			i.follow(t, "tutorials/mint-a-first-password.md", heading)
-		}
-		i.mints++
-		// The port forward that the first attempt starts keeps running.
-		i.Eventually(t, "{\n"+i.commands(t, "tutorials/mint-a-first-password.md", "Query the archive")+"\n} >~/who 2>&1; grep 'acting as jane' ~/who")
+		i.do(t, "helm install mintlog build/release/mintlog-*.tgz --namespace mintlog --create-namespace --values values.yaml")
+		i.declareAccountSet(t)
 		require.Empty(t, i.do(t, "kubectl get crd helmreleases.helm.toolkit.fluxcd.io --ignore-not-found"))
 	})
 	i.step(t, "rollback of a bad upgrade", func(t *testing.T) {

@@ -18,6 +18,7 @@ func TestClusterWidePages(t *testing.T) {
 		follow(t, "docs/guides/install.md", sandbox.TenantAcme, admin, map[string]func(){
 			"make build release":                nil, // there is no registry; deploy/release tests the archive
 			"kubectl create namespace":          nil, // test/suites/cluster installs
+			"mintlog enroll tenant-acme":        nil, // the guide "Declare accounts" runs it
 			"mintlog enrolled":                  nil, // test/suites/cluster uninstalls
 			"mintlog doctor":                    nil, // test/suites/cluster/rotation compares its output in pods
 			"kubectl create clusterrolebinding": nil, // test/suites/e2e binds the role
@@ -29,6 +30,9 @@ func TestClusterWidePages(t *testing.T) {
 		admin.await(t, `curl -fsS "$MINTLOG_VICTORIALOGS/select/logsql/query" -d 'query={log_source=~"audit_log|mintlog_seal|mintlog_watermark"}' > rows.json &&
 			mintlog verify --strict --export rows.json --public-key "$(cat public-keys)"`)
 		admin.must(t, `sed 's/"jane"/"olga"/' rows.json > edited.json`)
-		follow(t, "docs/guides/verify-the-archive.md", sandbox.TenantAcme, admin, nil)
+		follow(t, "docs/guides/verify-the-archive.md", sandbox.TenantAcme, admin, map[string]func(){
+			"openssl genpkey": nil, // a new key needs a restart; test/robustness rotates the key
+			"leaked=":         nil, // the later pages need this key
+		})
 	})
 }

@@ -69,15 +69,6 @@ func environment(t *testing.T, person string) []string {
 	}
 }
 
-// packChart lays what "make release" has for the pages: the chart. No command here needs the image.
-func packChart(t *testing.T) {
-	t.Helper()
-	folder := filepath.Join(root, "build", "release")
-	require.NoError(t, os.RemoveAll(folder))
-	out, err := tool(t, sandbox.ClusterAdmin, "helm", "package", filepath.Join("deploy", "chart", "mintlog"), "--destination", folder)
-	require.NoError(t, err, out)
-}
-
 // podArguments are those of the chart's StatefulSet, with its ServiceAccount and the sandbox's files and addresses.
 func podArguments(t *testing.T) (arguments []string) {
 	t.Helper()

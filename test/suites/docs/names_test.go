@@ -217,7 +217,6 @@ func TestWhateverAReaderMayMeetHasItsPlaceOnHisPage(t *testing.T) {
 		v1alpha1.AttributionExpired, v1alpha1.ResponseSuccess, v1alpha1.ResponseUnknown} {
 		assert.Contains(t, all["docs/reference/api.md"], " "+value+": ", "the field's description")
 	}
-	all["docs/reference/api.md"] += all["docs/reference/accountsets.md"] // it has the reasons of the Ready condition
 	f("reference/api.md", 8, constants(t, "mint/controller", "reason")...)
 	f("guides/sync-from-a-kms.md", 15, constants(t, "mint/kms", "reason")...)
 	f("reference/definitions.md", 5, definition.ValuesMap, definition.ValuesList, definition.Static, definition.Expression, definition.Webhook)

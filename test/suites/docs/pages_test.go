@@ -23,17 +23,12 @@ var (
 	installed bool
 )
 
-// quickstart follows the quickstart once, for everything else stands on what it installs, and enrols the sandbox's tenants.
+// quickstart installs mintlog once, and enrolls the sandbox's tenants.
 func quickstart(t *testing.T) {
 	t.Helper()
 	useCluster(t)
 	install.Do(func() {
-		follow(t, "docs/tutorials/mint-a-first-password.md", "tenant-demo", openShell(t, environment(t, sandbox.ClusterAdmin)...), map[string]func(){
-			"git clone":               nil, // the sandbox is the cluster, with kind.yaml's flags
-			"kind delete":             nil,
-			"make build release":      func() { packChart(t) },
-			"kubectl wait apiservice": func() { startPod(t) }, // there is no kubelet
-		})
+		installExample(t)
 		out, err := tool(t, sandbox.ClusterAdmin, "mintlog", "enroll", sandbox.TenantRootNamespace, sandbox.TenantAcme, sandbox.TenantBeta)
 		require.NoError(t, err, out)
 		require.NoError(t, cluster.AwaitFirstSight(t.Context(), "Postgres"))
@@ -48,6 +43,21 @@ func quickstart(t *testing.T) {
 	require.True(t, installed, "the quickstart failed, and everything else stands on it")
 }
 
+// installExample installs the chart with the quickstart's values and tenant, and mints a password as jane.
+func installExample(t *testing.T) {
+	t.Helper()
+	const examples = "deploy/examples/quickstart/"
+	admin := openShell(t, environment(t, sandbox.ClusterAdmin)...)
+	admin.must(t, "kubectl apply -f "+examples+"tenant.yaml")
+	admin.must(t, "helm upgrade --install mintlog deploy/chart/mintlog --namespace mintlog --create-namespace --values "+examples+"values.yaml")
+	startPod(t)
+	admin.must(t, "kubectl apply -f "+examples+"accountset.yaml")
+	admin.must(t, "kubectl wait accountset/orders --namespace tenant-demo --for condition=Ready --timeout 2m")
+	caughtUp(t, "tenant-demo")
+	admin.must(t, "kubectl credentials mint orders.app --namespace tenant-demo --as jane")
+	admin.await(t, "mintlog who orders.app --namespace tenant-demo --by jane -o json | grep Signed")
+}
+
 // tool runs one of the binaries as a person, and returns what it printed.
 func tool(t *testing.T, person, name string, arguments ...string) (string, error) {
 	t.Helper()
@@ -56,8 +66,6 @@ func tool(t *testing.T, person, name string, arguments ...string) (string, error
 	out, err := c.CombinedOutput()
 	return redacted(string(out)), err
 }
-
-func TestTheQuickstartDoesWhatItShows(t *testing.T) { quickstart(t) }
 
 func TestThePagesDoWhatTheyShow(t *testing.T) {
 	quickstart(t)
@@ -87,8 +95,8 @@ func TestThePagesDoWhatTheyShow(t *testing.T) {
 			"helm upgrade":                                nil, // test/suites/cluster replaces a key
 			"mintlog gaps accept":                         nil, // projector/verify runs these blocks
 		}},
-		{"docs/explanation/security-model.md", sandbox.ClusterAdmin, nil},
-		{"docs/guides/mint-from-ci.md", sandbox.ClusterAdmin, map[string]func(){"kubectl config view": nil}}, // it prints a whole certificate
+		{"docs/explanation/security-model.md", sandbox.ClusterAdmin, map[string]func(){"kubectl apply": nil}}, // test/suites/cluster/rotation runs it after the tutorial
+		{"docs/guides/mint-from-ci.md", sandbox.ClusterAdmin, map[string]func(){"kubectl config view": nil}},  // it prints a whole certificate
 	} {
 		t.Run(page.name, func(t *testing.T) {
 			if page.person == sandbox.Jane {

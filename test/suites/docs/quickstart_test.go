@@ -155,7 +155,7 @@ func TestThePagesNameTheVersionsThatTheChartHas(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, yaml.Unmarshal(text, into))
 	}
-	quickstart, operators := pages(t)[filepath.Join("docs", "tutorials", "mint-a-first-password.md")], pages(t)[filepath.Join("docs", "guides", "install.md")]
+	quickstart, operators := pages(t)[filepath.Join("docs", "tutorials", "rotate-a-first-password.md")], pages(t)[filepath.Join("docs", "guides", "install.md")]
 	release, err := os.ReadFile(filepath.Join(root, "deploy", "release", "image.go"))
 	require.NoError(t, err)
 	require.Contains(t, string(release), `"`+values.Image.Repository+`"`, "the image of a release has the name that the chart looks for")

@@ -34,10 +34,10 @@ func definedTerms(text string) []string {
 
 func TestGuideStyle(t *testing.T) {
 	all := pages(t)
-	t.Run("the guides for tenants use only the ten everyday terms", func(t *testing.T) {
+	t.Run("the guides for tenants use only the everyday terms", func(t *testing.T) {
 		concepts := all["docs/explanation/concepts.md"]
 		everyday := section(t, concepts, "Everyday terms")
-		require.Len(t, definedTerms(everyday), 10)
+		require.Len(t, definedTerms(everyday), 12)
 		others := definedTerms(strings.Replace(concepts, everyday, "", 1))
 		require.Contains(t, others, "Watermark")
 		otherTerm := regexp.MustCompile(`(?i)\b(` + strings.Join(others, "|") + `)(s|ed)?\b`)
@@ -46,6 +46,15 @@ func TestGuideStyle(t *testing.T) {
 		require.NotEmpty(t, guides)
 		for _, guide := range guides {
 			assert.Empty(t, otherTerm.FindAllString(notOurTerms.ReplaceAllString(prose(all["docs/"+guide]), ""), -1), guide)
+		}
+	})
+	t.Run("no guide or tutorial needs the internals of the archive or the stream", func(t *testing.T) {
+		internals := regexp.MustCompile(`(?i)\b(seals?|batch(es)?|rounds?|consumers?|watermarks?)\b`)
+		code := regexp.MustCompile("`[^`]*`")
+		for page, text := range all {
+			if regexp.MustCompile(`^docs/(guides|tutorials)/`).MatchString(page) {
+				assert.Empty(t, internals.FindAllString(code.ReplaceAllString(prose(text), ""), -1), page)
+			}
 		}
 	})
 }

@@ -174,7 +174,7 @@ ALTER DEFAULT PRIVILEGES FOR ROLE orders_blue GRANT SELECT ON TABLES TO readers;
 	require.NoError(t, as(blue, "CREATE TABLE earlier ()"))
 	require.ErrorContains(t, as(green, "TABLE earlier"), "permission denied")
 
-	page, err := os.ReadFile("../../../docs/guides/rotate-on-a-schedule.md")
+	page, err := os.ReadFile("../../../docs/guides/adopt-manually.md")
 	require.NoError(t, err)
 	var output string
 	for _, recipe := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllSubmatch(page, -1) {

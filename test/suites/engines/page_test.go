@@ -21,7 +21,7 @@ import (
 )
 
 // pages are those for authors of kinds.
-var pages = []string{"../../../docs/guides/add-a-kind.md", "../../../docs/guides/add-postgresql.md", "../../../docs/reference/definitions.md"}
+var pages = []string{"../../../docs/guides/add-a-kind.md", "../../../docs/reference/definitions.md"}
 
 // quoted finds a block of the page with the comment before it that names its file.
 var quoted = regexp.MustCompile("(?s)(?:<!-- ([^ ]+) -->\n)?```([a-z]+)\n(.*?)```\n")

@@ -88,6 +88,7 @@ func (s *site) install(t *testing.T) {
 	s.doctor = s.archiveVariable(t) + installGuide.command(t, "mintlog doctor")
 	s.awaitVersion(t, firstRelease)
 	// doctor needs an account for its dry run.
+	s.as(t, administrator, installGuide.command(t, "--accounts billing.blue"))
 	s.as(t, administrator, replace(t, accountsGuide.command(t, "kind: AccountSet"), "finance", "tenant-acme"))
 	s.awaitDoctor(t)
 	s.installedAt = time.Now()

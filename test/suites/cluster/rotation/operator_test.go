@@ -29,6 +29,13 @@ func runGo(t *testing.T, n *node.Node, arguments ...string) string {
 // importPostgreSQL assembles an image for CloudNativePG from Debian's PostgreSQL and returns its name.
 func importPostgreSQL(t *testing.T, n *node.Node) string {
 	t.Helper()
+	image := postgresImage(t)
+	n.Import(t, image)
+	return image.Name
+}
+
+func postgresImage(t *testing.T) node.Image {
+	t.Helper()
 	postgres.Need(t)
 	servers, err := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	require.NoError(t, err)
@@ -46,8 +53,7 @@ func importPostgreSQL(t *testing.T, n *node.Node) string {
 	} {
 		image.Files[path] = path
 	}
-	n.Import(t, image)
-	return image.Name
+	return image
 }
 
 // installOperator installs CloudNativePG from the release manifest in its Go module, with local images.

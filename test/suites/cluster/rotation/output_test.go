@@ -15,7 +15,7 @@ import (
 	"github.com/mintlog/mintlog/test/suites/cluster/node"
 )
 
-var updateGuides = flag.Bool("update", false, "write the output of TestGuideOutput into the guides")
+var updateGuides = flag.Bool("update", false, "write the real output into the manual")
 
 const scheduleGuide guide = "rotate-on-a-schedule"
 
