@@ -107,16 +107,28 @@ func (s *Stream) AwaitHandled(ctx context.Context, consumer Consumer, poll time.
 		return err
 	}
 	info := reader.CachedInfo()
-	last := info.Delivered.Stream + info.NumPending
-	for err == nil && info.AckFloor.Stream < last && info.NumPending+uint64(info.NumAckPending) > 0 {
-		select {
-		case <-time.After(poll):
-		case <-ctx.Done():
-			return fmt.Errorf("%s is behind: %w", consumer, ctx.Err())
+	awaitUntil := func(isReached func() bool) error {
+		for !isReached() {
+			select {
+			case <-time.After(poll):
+			case <-ctx.Done():
+				return fmt.Errorf("%s is behind: %w", consumer, ctx.Err())
+			}
+			if info, err = reader.Info(ctx); err != nil {
+				return err
+			}
 		}
-		info, err = reader.Info(ctx)
+		return nil
 	}
-	return err
+	// A namespace's limit discards messages from the middle of a stream, so the last sequence can be higher than this one.
+	// It has been delivered once the consumer has made as many deliveries as there are messages now.
+	last := info.Delivered.Stream + info.NumPending
+	deliveries := info.Delivered.Consumer + info.NumPending
+	if err := awaitUntil(func() bool { return info.NumPending == 0 || info.Delivered.Consumer >= deliveries }); err != nil {
+		return err
+	}
+	last = max(last, info.Delivered.Stream)
+	return awaitUntil(func() bool { return info.AckFloor.Stream >= last || info.NumPending+uint64(info.NumAckPending) == 0 })
 }
 
 // NextBatch waits for the next batch that is not in hand, and returns nil if none comes.

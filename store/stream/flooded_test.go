@@ -2,11 +2,13 @@ package stream
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mintlog/mintlog/store/event"
+	"github.com/mintlog/mintlog/test/framework/wait"
 )
 
 func (b *discardBench) publishAs(user, namespace string, count int) {
@@ -69,4 +71,29 @@ func TestLossOfAFlood(t *testing.T) {
 		require.Equal(t, 3, b.lost())
 		assert.Equal(t, []string{""}, b.gapNamespaces())
 	})
+}
+
+func TestAwaitHandledAfterALoss(t *testing.T) {
+	b := newDiscardBench(t)
+	b.publishAs("jane", "tenant-quiet", 1)
+	b.publishAs("mallory", "tenant-a", 30) // of which the stream keeps ten
+	b.publishAs("jane", "tenant-quiet", 1)
+	wait.Equal(t, 12, func() int { // NATS counts a message after it has acknowledged it
+		_, waiting, _ := b.Progress(t.Context(), ArchiverUnanswered)
+		return waiting
+	})
+	handled := make(chan error, 1)
+	go func() { handled <- b.AwaitHandled(t.Context(), ArchiverUnanswered, time.Millisecond) }()
+
+	for range 12 {
+		select {
+		case err := <-handled:
+			t.Fatalf("the wait has ended before the last message, with the error %v", err)
+		case <-time.After(50 * time.Millisecond):
+		}
+		messages, err := b.Fetch(t.Context(), ArchiverUnanswered, 1, time.Minute)
+		require.NoError(t, err)
+		require.NoError(t, messages[0].Ack())
+	}
+	require.NoError(t, <-handled)
 }

@@ -37,6 +37,7 @@ type watermarker struct {
 
 	mu      sync.Mutex
 	arrived []*stream.Message // guarded by mu
+	cleared []*stream.Message // whose earlier events are sealed; guarded by mu
 
 	held     []*stream.Message // until their watermark is inserted
 	reviewed time.Time
@@ -84,19 +85,22 @@ func (w *watermarker) add(probes []*stream.Message) {
 }
 
 func (w *watermarker) run(ctx context.Context) {
+	var clearing sync.WaitGroup
+	clearing.Go(func() { w.clearArrivals(ctx) })
 	w.Repeat(ctx, "watermarks", func() error {
 		timing.Sleep(ctx, watermarkPoll)
 		w.mu.Lock()
-		w.held, w.arrived = append(w.held, w.arrived...), nil
+		w.held, w.cleared = append(w.held, w.cleared...), nil
 		w.mu.Unlock()
 		if len(w.held) == 0 {
 			return nil
 		}
 		return w.advance(ctx)
 	})
+	clearing.Wait()
 	w.mu.Lock() // a sealer may still be adding probes
 	defer w.mu.Unlock()
-	for _, m := range append(w.held, w.arrived...) {
+	for _, m := range slices.Concat(w.held, w.cleared, w.arrived) {
 		_ = m.NakWithDelay(0) // without it the probe comes again later
 	}
 }
@@ -113,7 +117,7 @@ func (w *watermarker) advance(ctx context.Context) error {
 		run := probe.Arrival(format.RowTime(&m.Event), m.Stored)
 		arrivals, from = append(arrivals, run), timing.Earliest(from, format.RowTime(&m.Event).Add(-format.WatermarkLead))
 	}
-	if _, err := w.awaitEarlierEvents(ctx); err != nil {
+	if _, err := w.awaitBatches(ctx); err != nil {
 		return fmt.Errorf("wait for the events before a probe: %w", err)
 	}
 	isReview := time.Since(w.reviewed) > reviewInterval
@@ -174,7 +178,7 @@ func (c *chain) recordProbes(ctx context.Context, runs []coverage.Run, force boo
 // sign inserts the watermarks that the stored periods lack, which were read back to from.
 func (w *watermarker) sign(ctx context.Context, periods, stored []coverage.Run, from time.Time) error {
 	// Another replica may have recorded a later probe meanwhile, and a watermark must name the batches before that too.
-	heads, err := w.awaitEarlierEvents(ctx)
+	heads, err := w.awaitBatches(ctx)
 	if err != nil {
 		return fmt.Errorf("wait for the events before a watermark: %w", err)
 	}
@@ -211,14 +215,9 @@ func filingTimes(period coverage.Run, stored []coverage.Run) (times []time.Time)
 	return times
 }
 
-// awaitEarlierEvents returns the newest seals, once VictoriaLogs shows every event that the stream has now.
-func (w *watermarker) awaitEarlierEvents(ctx context.Context) (format.Heads, error) {
+// awaitBatches returns the newest seals, once VictoriaLogs shows every event that is sealed now.
+func (w *watermarker) awaitBatches(ctx context.Context) (format.Heads, error) {
 	s := w.options.Stream
-	for _, consumer := range []stream.Consumer{stream.ArchiverEvents, stream.ArchiverUnanswered, stream.ArchiverIntents} {
-		if err := s.AwaitHandled(ctx, consumer, watermarkPoll); err != nil {
-			return nil, err
-		}
-	}
 	stored, _, err := s.Progress(ctx, stream.ArchiverBatches)
 	if err != nil {
 		return nil, err
