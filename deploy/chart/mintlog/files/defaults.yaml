@@ -273,7 +273,7 @@ archiver:
   # Additional arguments for `mintlog archive`.
   extraArgs: []
   # Resources of the archiver.
-  resources: {requests: {cpu: 20m, memory: 32Mi}, limits: {memory: 256Mi}}
+  resources: {requests: {cpu: 50m, memory: 32Mi}, limits: {memory: 256Mi}}
 
 # The stream manager, which maintains the streams on an external NATS.
 streams:

@@ -2,7 +2,8 @@ package vlogs
 
 import (
 	"bytes"
-	"compress/gzip"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // Compress returns the body of an insert. Each line must end with a newline.
