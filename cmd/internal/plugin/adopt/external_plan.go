@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/mintlog/mintlog/cmd/internal/database"
@@ -167,13 +168,25 @@ func (r Request) applierObjects(mintlog corev1.PodSpec, serverArguments []string
 func (p *Plan) planApplier() error {
 	objects, err := p.applierObjects(p.state.mintServer.Pod, p.serverArguments())
 	for _, want := range objects {
-		purpose := ""
+		have, purpose := p.state.find(want.GetKind(), want.GetName()), ""
 		if want.GetKind() == "Deployment" {
 			purpose = fmt.Sprintf(", which sets the passwords at %s with the image %s", p.state.server.Address(), p.state.mintServer.Image())
+			p.warnIfStopped(have)
 		}
-		p.planObject(want, p.state.find(want.GetKind(), want.GetName()), purpose)
+		p.planObject(want, have, purpose)
 	}
 	return err
+}
+
+// warnIfStopped leaves the replicas alone, because stopping the applier is how a user suspends its repairs.
+func (p *Plan) warnIfStopped(applier *object) {
+	if applier == nil {
+		return
+	}
+	replicas, isSet, _ := unstructured.NestedInt64(applier.Object, "spec", "replicas")
+	if isSet && replicas == 0 {
+		p.Warnings = append(p.Warnings, describe(applier)+" has no replica, so no new password reaches the database: scale it to 1")
+	}
 }
 
 // planLoginCheck lets no client move before its new login works. The server's access rules cannot be read without an administrator.

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -108,6 +109,20 @@ func newExternalWorld(t *testing.T) *world {
 	return w
 }
 
+func (w *world) useMySQL(host string) {
+	w.server.Engine, w.server.account.host, w.kinds = database.MySQL, host, []string{"ExternalMySQL"}
+}
+
+// fillTarget makes it a later run, without clients.
+func (w *world) fillTarget() {
+	w.take(nil, Step{action: fillSecret})
+	w.target.Annotations["mintlog.github.io/switch"] = `{"active":{"credential":"orders.orders-blue"}}`
+	w.target.Data["username"] = []byte("orders_blue")
+	w.server.targetWorks, w.objects = true, nil
+}
+
+func (w *world) obstacles() string { return strings.Join(w.plan().Obstacles, "\n") }
+
 func stepIndex(p *Plan, prefix string) int {
 	return slices.IndexFunc(p.Steps, func(s Step) bool { return strings.HasPrefix(s.Summary, prefix) })
 }
@@ -147,12 +162,17 @@ func TestExternalPlan(t *testing.T) {
 		w.roles["orders_blue"] = databaseRole{Login: true}
 		assert.Contains(t, strings.Join(w.plan().Obstacles, "\n"), "the role orders_blue exists")
 	})
+	t.Run("no new login has the old one's name", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.request.Logins[1] = "app"
+		assert.Contains(t, w.obstacles(), "app is the old login")
+	})
 	t.Run("the SQL names its client", func(t *testing.T) {
 		assert.Equal(t, "in the database shop on db:5432, with psql", newExternalWorld(t).plan().SQLPlace())
 	})
 	t.Run("only a resumed run takes over MySQL accounts", func(t *testing.T) {
 		w := newExternalWorld(t)
-		w.server.Engine, w.server.account.host, w.kinds = database.MySQL, "%", []string{"ExternalMySQL"}
+		w.useMySQL("%")
 		assert.Contains(t, w.plan().SQL(), "CREATE USER `orders_blue`")
 		w.server.applierLogsIn = true
 		assert.Contains(t, w.plan().SQL(), "CREATE USER IF NOT EXISTS `orders_blue`")
@@ -182,6 +202,10 @@ func TestExternalPlan(t *testing.T) {
 		"is an administrator": func(w *world) {
 			w.roles[w.server.oldLogin.Username] = databaseRole{Login: true, Administrator: true}
 		},
+		"cannot equal app: a policy": func(w *world) { w.server.differences = []string{"a policy"} },
+		"belongs to other logins": func(w *world) {
+			w.server.applierSecret, w.server.applier.Username = w.applierSecret(), "other_applier"
+		},
 		"has no applier":                   func(w *world) { w.mintServer.Pod.Containers[0].Image = "mintlog:0.7.0" },
 		"must have at most 63 characters":  func(w *world) { w.request.Logins[0] = strings.Repeat("a", 60) },
 		"no pg_hba rule admits orders_app": func(w *world) { w.server.notAdmitted = []string{"orders_blue", "orders_applier"} },
@@ -199,4 +223,100 @@ func TestExternalPlan(t *testing.T) {
 			assert.Contains(t, obstacles[0], want)
 		})
 	}
+}
+
+func (w *world) applierSecret() *object {
+	return w.parse("{kind: Secret, metadata: {name: orders-applier, labels: {" + appliesLabel + ": orders}, annotations: {" + adoptedAnnotation + ": orders-app}}}")
+}
+
+func TestExternalPlanOfALaterRun(t *testing.T) {
+	t.Run("a difference only warns", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.server.differences, w.server.suspects = []string{"a policy"}, []string{"a function"}
+		w.fillTarget()
+		assert.NotContains(t, w.obstacles(), "a policy")
+		assert.Contains(t, w.plan().Warnings, "a policy")
+		assert.NotContains(t, w.plan().Notes, "a function")
+	})
+	t.Run("the applier's Secret follows the CA", func(t *testing.T) {
+		w := newExternalWorld(t)
+		data := func() any { return w.plan().Steps[0].object.Object["data"] }
+		assert.NotContains(t, data(), database.CAKey)
+		w.server.applierSecret = w.applierSecret()
+		require.Empty(t, w.obstacles())
+		assert.Subset(t, data(), map[string]any{database.CAKey: nil})
+		w.request.External.CA = []byte("ca")
+		assert.Subset(t, data(), map[string]any{database.CAKey: "Y2E="})
+	})
+	t.Run("a stopped applier", func(t *testing.T) {
+		w := newExternalWorld(t)
+		applier := w.add("{kind: Deployment, metadata: {name: orders-applier, labels: {" + appliesLabel + ": orders}}, spec: {replicas: 1}}")
+		assert.Empty(t, w.plan().Warnings)
+		w.merge(applier, "{spec: {replicas: 0}}")
+		assert.Contains(t, strings.Join(w.plan().Warnings, "\n"), "deployment/orders-applier has no replica")
+	})
+	t.Run("a server that is set up needs no SQL", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.useMySQL("%")
+		w.server.applierLogsIn, w.server.applierReady = true, true
+		assert.Empty(t, w.plan().SQL())
+		assert.Negative(t, stepIndex(w.plan(), "Set up the logins"))
+	})
+}
+
+func TestExternalPlanOnMySQL(t *testing.T) {
+	t.Run("only the logins get the old one's grants", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.useMySQL("%")
+		w.server.account.grants = []mysqlGrant{{before: "GRANT SELECT ON `shop`.* TO "}}
+		assert.Contains(t, w.plan().SQL(), "ON `shop`.* TO `orders_blue`")
+		assert.Contains(t, w.plan().SQL(), "ON `shop`.* TO `orders_green`")
+		assert.NotContains(t, w.plan().SQL(), "ON `shop`.* TO `orders_applier`")
+		assert.Equal(t, "on db:5432, with the mysql client", w.plan().SQLPlace())
+	})
+	for host, isNoted := range map[string]bool{"%": false, "10.%": true} {
+		t.Run("the host "+host, func(t *testing.T) {
+			w := newExternalWorld(t)
+			w.useMySQL(host)
+			assert.Equal(t, isNoted, strings.Contains(w.notes(), "admit only the host"))
+		})
+	}
+}
+
+func TestExternalServerArguments(t *testing.T) {
+	w := newExternalWorld(t)
+	assert.Equal(t, []string{"--engine=postgresql", "--address=db:5432", "--database=shop"}, w.plan().serverArguments())
+	w.server.Database, w.request.External.TLSMode, w.request.External.TLSName = "", database.RequireTLS, "primary"
+	assert.Equal(t, []string{"--engine=postgresql", "--address=db:5432", "--tls=require", "--tls-name=primary"}, w.plan().serverArguments())
+}
+
+func TestExternalDisabling(t *testing.T) {
+	adopted := func(t *testing.T) *world {
+		w := newExternalWorld(t)
+		w.fillTarget()
+		w.request.DisableOldLogin = true
+		return w
+	}
+	t.Run("on PostgreSQL", func(t *testing.T) {
+		w := adopted(t)
+		require.Empty(t, w.obstacles())
+		assert.Contains(t, w.plan().SQL(), `ALTER ROLE "app" NOLOGIN`)
+	})
+	t.Run("on MySQL", func(t *testing.T) {
+		w := adopted(t)
+		w.useMySQL("%")
+		require.Empty(t, w.obstacles())
+		assert.Contains(t, w.plan().SQL(), "ALTER USER `app`@`%` ACCOUNT LOCK")
+	})
+	t.Run("needs a new login that works", func(t *testing.T) {
+		w := adopted(t)
+		w.server.targetWorks = false
+		assert.Contains(t, w.obstacles(), "the login in secret/orders-db does not work")
+	})
+	t.Run("needs MySQL's count of sessions", func(t *testing.T) {
+		w := adopted(t)
+		w.useMySQL("%")
+		w.server.oldFailure = errors.New("access denied")
+		assert.Contains(t, w.obstacles(), "cannot be counted")
+	})
 }
