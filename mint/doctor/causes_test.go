@@ -48,7 +48,10 @@ func TestDownNodes(t *testing.T) {
 	}
 	t.Run("with pods", func(t *testing.T) {
 		nodes := []corev1.Node{node("node-0", "True"), node("node-1", "Unknown"), node("node-2", "False")}
-		expect(t, findingsOf(downNodes(streamServers(1), nodes)), Warn, "2 nodes with mintlog's pods are not ready: node-1, node-2")
+		causes := downNodes(streamServers(1), nodes)
+		expect(t, findingsOf(causes), Warn, "2 nodes with mintlog's pods are not ready: node-1, node-2")
+		assert.True(t, causes[0].explains("pods", unreadyPod(streamServers(1)[1])))
+		assert.False(t, causes[0].explains("pods", unreadyPod(streamServers(0)[0])), "its node is up")
 	})
 	t.Run("without pods", func(t *testing.T) {
 		assert.Empty(t, downNodes(streamServers(3), []corev1.Node{node("node-0", "True"), node("other", "Unknown")}))
@@ -66,6 +69,8 @@ func TestLostQuorum(t *testing.T) {
 		"two of three":                  {pods: streamServers(2)},
 		"one of three":                  {pods: streamServers(1), says: "lost its quorum: 1 of 3"},
 		"a single server":               {pods: []corev1.Pod{ownedPod("all", "StatefulSet", "mintlog", "mintlog-0", "a", false, "stream-server")}},
+		"a pod without an owner":        {pods: []corev1.Pod{replica("stream", "", "a")}},
+		"another kind of that name":     {pods: []corev1.Pod{ownedPod("stream", "Job", "mintlog-stream", "job", "a", false)}},
 		"a move":                        {pods: streamServers(0, "--move-from=previous:4222")},
 		"a move with nodes down":        {pods: streamServers(0, "--move-from=previous:4222"), areNodesDown: true, says: "lost its quorum"},
 		"too few nodes":                 {pods: crowded, says: "needs three schedulable nodes: 1 server has no node"},
@@ -156,6 +161,8 @@ func TestConsequences(t *testing.T) {
 	workloads := doctor.judgeWorkloads(&cluster{workloads: []workload{{"Deployment", "mintlog-archiver", 2, 0, ""}, {"Deployment", "mintlog-mint", 2, 1, ""}}})
 
 	assert.Equal(t, []string{isCause, follows, isUnmarked, follows, isUnmarked}, marks("pods", unreadyPod(crashing), unreadyPod(other), workloads[0], workloads[1]))
+	assert.Equal(t, []string{isCause}, marks("pods", causes[0].Finding), "a cause that its check also finds is listed once")
+	assert.Equal(t, []string{isUnmarked}, marks("policies", causes[0].Finding), "the same advice in another check")
 	assert.Equal(t, []string{follows, isUnmarked}, marks("stream", warn("", "events wait"), good("fine")))
 	assert.Equal(t, []string{isUnmarked}, marks("coverage", warn("", "not checked: missing permission to get it")))
 	assert.Equal(t, []string{isUnmarked}, marks("policies", fail("", "a policy is missing")))
