@@ -12,8 +12,8 @@ import (
 	"github.com/mintlog/mintlog/store/event"
 )
 
-// maxCompact bounds the line that an event's strings keep alive.
-const maxCompact = 4 << 10
+// maxCompact bounds the line that an event's strings keep alive. It allows for a user in a few hundred groups.
+const maxCompact = 16 << 10
 
 // A compactDecoder is the fast path for an event exactly as kube-apiserver writes it at level Metadata: known members
 // in their usual order, no whitespace. It gives up on anything else, and the JSON library decides.

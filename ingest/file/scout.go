@@ -1,6 +1,7 @@
 package file
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"io/fs"
@@ -78,7 +79,7 @@ func (f *follower) recallScout() {
 func (s *scout) run(ctx context.Context) {
 	defer func() { _ = s.opened.Close() }()
 	for ctx.Err() == nil {
-		atEnd := s.scanner.ReadBlock(s.extractor.Block) != nil && !s.next()
+		atEnd := s.scanner.ReadBlock(s.extract) != nil && !s.next()
 		for len(s.found) > 0 && ctx.Err() == nil {
 			if err := s.publisher.Publish(ctx, s.found); err == nil {
 				s.found = nil
@@ -111,6 +112,23 @@ func (s *scout) next() bool {
 	s.opened, s.last, s.scanner = file, info, ingest.NewScanner(file, 0)
 	return true
 }
+
+// extract decodes only the lines that can be a success. Decoding a flood twice would keep the follower behind it.
+func (s *scout) extract(block []byte, offset int64) {
+	if !s.extractor.Format.IsPlain() { // an envelope can split an event into several lines
+		s.extractor.Block(block, offset)
+		return
+	}
+	for line := range bytes.Lines(block) {
+		if bytes.Contains(line, successCode) {
+			s.extractor.Block(line, offset)
+		}
+		offset += int64(len(line))
+	}
+}
+
+// successCode is how kube-apiserver writes a status of 2xx. The follower finds any other spelling.
+var successCode = []byte(`"code":2`)
 
 func (s *scout) take(e event.Event) {
 	if succeeded(&e) {

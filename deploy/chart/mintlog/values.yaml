@@ -347,7 +347,7 @@ ingest:
   # Additional arguments for `mintlog ingest` in mode `parts`.
   extraArgs: []
   # Resources of ingest in mode `parts`.
-  resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 512Mi}}
+  resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 512Mi}}
 
 # The KMSSecret controller, which has its own pod in both modes.
 kms:
