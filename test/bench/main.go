@@ -75,11 +75,12 @@ func (s scenario) run(b *bencher, ctx context.Context) (figures []figure, err er
 	return s.measure(b, ctx)
 }
 
-// scenarios are in the order in which they run. The first five measure only memory. Those after idle share one sandbox.
+// scenarios are in the order in which they run. The first six measure only memory. Those after idle share one sandbox.
 var scenarios = []scenario{
 	{"burst", "the archiver's memory under -denied requests a second, for -burst and for a tenth of it", (*bencher).burst},
 	{"timeouts", "the archiver's memory under timed-out mints by a user in 200 groups, for -timeouts and for a tenth of it", (*bencher).timeouts},
 	{"denied", "the memory of verify among -archived denied mints", (*bencher).verifyDenied},
+	{"move", "the memory of the stream's servers in a move of 1.5 GiB on slow disks (needs strace)", (*bencher).move},
 	{"namespaces", "memory with 2,000 enrolled namespaces", (*bencher).namespaces},
 	{"named", "memory and watches with 1,000 accounts enrolled by name", (*bencher).namedAccess},
 	{"scan", "an audit log in which one line in 10,000 is relevant, read from a file", (*bencher).scan},

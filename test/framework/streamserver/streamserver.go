@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/nats-io/nkeys"
@@ -25,12 +26,14 @@ type BuiltIn struct {
 	URLs    []string // of each server
 	Metrics []string // host and port of each server's metrics
 
-	directory string
+	binary, directory string
+	arguments         [][]string // of each server
+	moves             int
 }
 
 // RunBuiltIn starts the servers with new keys in a directory, and waits until all are ready. The caller must call Kill.
 func RunBuiltIn(ctx context.Context, binary, directory string, servers int) (_ *BuiltIn, err error) {
-	b := &BuiltIn{directory: directory}
+	b := &BuiltIn{binary: binary, directory: directory}
 	defer func() {
 		if err != nil {
 			b.Kill()
@@ -39,30 +42,57 @@ func RunBuiltIn(ctx context.Context, binary, directory string, servers int) (_ *
 	if err := errors.Join(os.MkdirAll(directory, 0o700), b.writeCertificate(), b.writeUsers()); err != nil {
 		return nil, err
 	}
+	if err := b.place(servers); err != nil {
+		return nil, err
+	}
+	if err := b.start(ctx, Conditions{}); err != nil {
+		return nil, err
+	}
+	return b, b.AwaitReady(ctx)
+}
+
+func (b *BuiltIn) serverName(index int) string {
+	return fmt.Sprintf("stream-server-%d-%d", b.moves, index)
+}
+
+// place chooses the addresses and the arguments of the servers.
+func (b *BuiltIn) place(servers int) (err error) {
 	addresses := make([]string, 3*servers)
 	for i := range addresses {
 		if addresses[i], err = process.FreeAddress(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	clients, metrics, routes := addresses[:servers], addresses[servers:2*servers], addresses[2*servers:]
 	for i := range servers {
-		name := fmt.Sprint("stream-server-", i)
 		arguments := []string{
-			"stream-server", "--state=" + b.path(name), "--address=" + clients[i], "--metrics-address=" + metrics[i],
+			"stream-server", "--state=" + b.path(b.serverName(i)), "--address=" + clients[i], "--metrics-address=" + metrics[i],
 			"--users-file=" + b.path("users.json"), "--tls-cert-file=" + b.path("tls.crt"), "--tls-private-key-file=" + b.path("tls.key"),
 		}
 		if servers > 1 {
-			arguments = append(arguments, "--peer-tls-dir="+directory, "--routes="+strings.Join(routes, ","), fmt.Sprint("--route-index=", i), "--route-address="+routes[i])
+			arguments = append(arguments, "--peer-tls-dir="+b.directory, "--routes="+strings.Join(routes, ","), fmt.Sprint("--route-index=", i), "--route-address="+routes[i])
 		}
-		server, err := process.Start(ctx, process.Options{Name: name, Path: binary, Arguments: arguments, LogFile: b.path(name + ".log"), Ready: process.Listens(metrics[i])})
-		if err != nil {
-			return nil, err
-		}
-		b.Servers, b.URLs = append(b.Servers, server), append(b.URLs, "tls://"+clients[i])
+		b.arguments, b.URLs = append(b.arguments, arguments), append(b.URLs, "tls://"+clients[i])
 	}
 	b.Metrics = metrics
-	return b, b.AwaitReady(ctx)
+	return nil
+}
+
+func (b *BuiltIn) start(ctx context.Context, conditions Conditions, flags ...string) error {
+	b.Servers = nil
+	for i, arguments := range b.arguments {
+		name := b.serverName(i)
+		command := slices.Concat(conditions.wrapper(), []string{b.binary}, arguments, flags)
+		server, err := process.Start(ctx, process.Options{
+			Name: name, Path: command[0], Arguments: command[1:], Environment: conditions.Environment,
+			LogFile: b.path(name + ".log"), Ready: process.Listens(b.Metrics[i]),
+		})
+		if err != nil {
+			return err
+		}
+		b.Servers = append(b.Servers, server)
+	}
+	return nil
 }
 
 // AwaitReady waits until every server passes the chart's readiness probe.

@@ -34,6 +34,8 @@ func TestFlood(t *testing.T) {
 	// Without a request, VictoriaLogs gets almost no CPU on a saturated node.
 	i.createTenantAndArchive(t)
 	i.do(t, "kubectl set resources deployment/victoria-logs --namespace logs --requests cpu=250m")
+	// kube-apiserver is no pod here, and would outweigh all pods. This gives its threads about the weight of kubeadm's request, 250m.
+	i.do(t, "renice --priority 6 --pid $(ls /proc/$(</run/kube-apiserver.pid)/task)")
 	i.installWithBuiltInStream(t)
 	i.startPrometheus(t, []*node.Node{i.Node})
 	i.do(t, `kubectl create namespace flooded; mintlog enroll flooded

@@ -40,6 +40,7 @@ func TestStreamServersOnNodes(t *testing.T) {
 		n.Volume(t, n.Name)
 	}
 	load := i.startLoad(t, time.Second, "https://"+i.APIServer())
+	i.startPrometheus(t, cluster.Nodes)
 	i.step(t, "move to three servers", func(t *testing.T) {
 		i.addValues(t, "stream: {servers: 3}")
 		i.moveStream(t)
@@ -55,6 +56,8 @@ func TestStreamServersOnNodes(t *testing.T) {
 		i.moveStream(t)
 	})
 	load.finish(t, i)
+	const alerts = `count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))`
+	assert.Empty(t, i.queryPrometheus(t, alerts), "an alert has fired during the moves")
 	i.Eventually(t, "mintlog gaps | tee /dev/stderr | grep -c 'No gaps are known'; "+strictCommands(installed))
 }
 
