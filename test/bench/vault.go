@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -94,12 +95,18 @@ func (b *bencher) vault(ctx context.Context) (_ []figure, err error) {
 	if err != nil {
 		return nil, err
 	}
-	times, err := timeRotations(ctx, database.Address(), own.mintForApplier(changes), vault.rotate)
+	catalog, err := connectPostgres(ctx, database.Address(), rotationAdmin, adminPassword)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, catalog.Close(ctx)) }()
+	times, err := timeRotations(ctx, database.Address(), own.mintUntilSet(catalog), vault.rotate, own.mintUntilReported(changes))
 	if err != nil {
 		return nil, err
 	}
 	figures, err := vault.compare(mintlog, times[0], times[1])
-	return append(figures, idle...), err
+	reported := figure{"a mint, the applier's report and then a login, p50", ms(median(times[2])), "-", "-", "-"}
+	return slices.Concat(figures, []figure{reported}, idle), err
 }
 
 func (b *bencher) watchAccountSet(ctx context.Context) (watch.Interface, error) {
@@ -120,11 +127,13 @@ func idleApplier(ctx context.Context, applier *process.Process) ([]figure, error
 	pauseErr := pause(ctx, length)
 	after, afterErr := cpuOf(applier.PID())
 	resident, residentErr := memory(applier.PID(), "VmRSS")
+	private, privateErr := memory(applier.PID(), "RssAnon")
 	what := fmt.Sprintf("an idle applier with %d accounts: ", len(appliedRoles))
 	return []figure{
 		{what + "resident memory", mib(resident), "-", "-", "≤ 64 MiB"},
+		{what + "the same, without the mapped binary", mib(private), "-", "-", "-"},
 		{what + "processor", fmt.Sprintf("%.2f %% of a core", 100*(after-before).Seconds()/length.Seconds()), "-", "-", "≤ 1 %"},
-	}, errors.Join(beforeErr, pauseErr, afterErr, residentErr)
+	}, errors.Join(beforeErr, pauseErr, afterErr, residentErr, privateErr)
 }
 
 func connectPostgres(ctx context.Context, address, role, password string) (*pgconn.PgConn, error) {
@@ -154,8 +163,38 @@ func timeRotations(ctx context.Context, address string, sides ...rotator) ([][]t
 	return times, nil
 }
 
-// mintForApplier mints, and waits until the applier reports that password.
-func (b *bencher) mintForApplier(changes watch.Interface) rotator {
+// mintUntilSet mints, and waits until PostgreSQL has another hash. Trying logins instead would take the applier's CPU time.
+func (b *bencher) mintUntilSet(catalog *pgconn.PgConn) rotator {
+	return func(ctx context.Context, n int) (string, string, error) {
+		role := appliedRoles[n]
+		previous, err := storedHash(ctx, catalog, role)
+		if err != nil {
+			return "", "", err
+		}
+		minted, err := b.sandbox.Mint(ctx, sandbox.Call{Person: sandbox.Jane, Path: "applied." + role + "/mint"})
+		if err != nil {
+			return "", "", err
+		}
+		for {
+			hash, err := storedHash(ctx, catalog, role)
+			if err != nil || hash != previous {
+				return role, minted.Password, err
+			}
+			time.Sleep(time.Millisecond)
+		}
+	}
+}
+
+func storedHash(ctx context.Context, catalog *pgconn.PgConn, role string) (string, error) {
+	result := catalog.ExecParams(ctx, "SELECT rolpassword FROM pg_authid WHERE rolname = $1", [][]byte{[]byte(role)}, nil, nil, nil).Read()
+	if result.Err != nil {
+		return "", result.Err
+	}
+	return string(result.Rows[0][0]), nil
+}
+
+// mintUntilReported mints, and waits until the applier reports that password.
+func (b *bencher) mintUntilReported(changes watch.Interface) rotator {
 	return func(ctx context.Context, n int) (string, string, error) {
 		role := appliedRoles[n]
 		minted, err := b.sandbox.Mint(ctx, sandbox.Call{Person: sandbox.Jane, Path: "applied." + role + "/mint"})
