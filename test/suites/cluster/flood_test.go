@@ -50,7 +50,7 @@ func TestFlood(t *testing.T) {
 		i.Eventually(t, strictWho+" | wc -l")
 		time.Sleep(min(time.Minute, *floodLength-time.Since(began)))
 	}
-	i.Eventually(t, `report=$(mintlog doctor 2>&1 || true); echo "$report"; grep -q '^- "olga" sent' <<<$report`)
+	i.Eventually(t, `report=$(mintlog doctor 2>&1 || true); echo "$report"; grep -q '^  - "olga" sent' <<<$report`)
 	sent, ended := stop(), time.Now()
 	t.Logf("sent %d requests, %.0f a second", sent, float64(sent)/ended.Sub(began).Seconds())
 

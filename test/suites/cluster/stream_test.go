@@ -168,7 +168,7 @@ func TestTooFewNodes(t *testing.T) {
 	const release = " mintlog deploy/chart/mintlog --namespace mintlog --values values.yaml"
 	i.do(t, "kubectl create namespace mintlog; kubectl label namespace mintlog pod-security.kubernetes.io/enforce=privileged")
 	i.do(t, "helm install"+release+" --set stream.servers=3; mintlog enroll tenant-demo")
-	i.Eventually(t, `report=$(mintlog doctor --wait 1s 2>&1 || true); echo "$report"; grep -q '^- stream.servers is 3, which needs three schedulable nodes' <<<$report`)
+	i.Eventually(t, `report=$(mintlog doctor --wait 1s 2>&1 || true); echo "$report"; grep -q '^  - stream.servers is 3, which needs three schedulable nodes' <<<$report`)
 
 	i.step(t, "correct the value", func(t *testing.T) {
 		i.Volume(t, "single")
