@@ -19,11 +19,17 @@ type Window struct {
 
 // Split divides a range into windows of about so many matching rows, newest first. There are none if it has no such rows.
 // A window has more if ten seconds have more.
-func (a *Archive) Split(ctx context.Context, r timing.Range, source, filter string, together int) (windows []Window, err error) {
-	counts, rows, to := map[time.Time]int{}, 0, r.To
+func (a *Archive) Split(ctx context.Context, r timing.Range, source, filter string, together int) ([]Window, error) {
+	counts := map[time.Time]int{}
 	if err := a.Count(ctx, r.From, r.To, source, filter, "10s", counts); err != nil {
 		return nil, err
 	}
+	return windowsOf(r, counts, together), nil
+}
+
+// windowsOf joins the counted steps of a range, newest first.
+func windowsOf(r timing.Range, counts map[time.Time]int, together int) (windows []Window) {
+	rows, to := 0, r.To
 	for i, from := range slices.Backward(slices.SortedFunc(maps.Keys(counts), time.Time.Compare)) {
 		if rows += counts[from]; i == 0 {
 			windows = append(windows, Window{timing.Range{From: r.From, To: to}, rows})
@@ -31,7 +37,7 @@ func (a *Archive) Split(ctx context.Context, r timing.Range, source, filter stri
 			windows, to, rows = append(windows, Window{timing.Range{From: from, To: to}, rows}), from, 0
 		}
 	}
-	return windows, nil
+	return windows
 }
 
 // ScanFields decodes rows in blocks of blockBytes, and at most blocksAhead of them wait for its handler.

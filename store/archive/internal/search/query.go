@@ -65,10 +65,15 @@ func (a *Archive) pages(ctx context.Context, q Query, tries int, handle func([]*
 // countedPages splits a query into windows that each fit a page, so that VictoriaLogs need not sort them. It reads
 // the next page while handle has the previous one.
 func (a *Archive) countedPages(ctx context.Context, q Query, tries int, handle func([]*filed) error) error {
-	windows, err := a.Split(ctx, timing.Range{From: q.Start, To: q.End}, format.LogSource, Filter(q), q.page*3/4)
+	counts := map[time.Time]int{}
+	if err := a.Count(ctx, q.Start, q.End, format.LogSource, Filter(q), windowStep, counts); err != nil {
+		return err
+	}
+	rows, err := a.rowsPerPage(ctx, q, counts)
 	if err != nil {
 		return err
 	}
+	windows := windowsOf(timing.Range{From: q.Start, To: q.End}, counts, rows*3/4)
 	q.countFirst = false
 	return readAhead(ctx, 0, func(ctx context.Context, send func([]*filed)) error {
 		for _, w := range windows {
@@ -79,6 +84,30 @@ func (a *Archive) countedPages(ctx context.Context, q Query, tries int, handle f
 		}
 		return nil
 	}, handle)
+}
+
+// windowStep is short enough to divide a flood into pages.
+const windowStep = "50ms"
+
+// rowsPerPage estimates from a sample how many rows fit pageBytes, if the counts add up to many. A wrong estimate only costs time.
+func (a *Archive) rowsPerPage(ctx context.Context, q Query, counts map[time.Time]int) (int, error) {
+	total := 0
+	for _, count := range counts {
+		total += count
+	}
+	if total <= 2*pageSize {
+		return q.page, nil
+	}
+	rows, bytes := 0, 0
+	err := a.Lines(ctx, a.within(q.Start, q.End, format.LogSource)+Filter(q)+" | limit 16", func(line []byte) error {
+		rows++
+		bytes += len(line)
+		return nil
+	})
+	if err != nil || bytes == 0 {
+		return q.page, err
+	}
+	return min(q.page, pageBytes*rows/bytes), nil
 }
 
 // pageSize is how many rows are asked for at a time; a row has at most maxLine bytes. A page whose rows are all of one
