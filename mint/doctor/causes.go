@@ -177,9 +177,21 @@ func outOfMemory(pods []corev1.Pod, now time.Time) (causes []cause) {
 		}
 	}
 	for _, component := range slices.Sorted(maps.Keys(byComponent)) {
-		causes = append(causes, *byComponent[component])
+		found := *byComponent[component]
+		if hasWorkingReplica(pods, component) {
+			found.checks = nil
+		}
+		causes = append(causes, found)
 	}
 	return causes
+}
+
+// hasWorkingReplica is false for ingest, whose pods read different logs, and for the stream, which needs a quorum.
+func hasWorkingReplica(pods []corev1.Pod, component string) bool {
+	if component == "ingest" || component == "stream" {
+		return false
+	}
+	return slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return componentOf(pod) == component && isReady(pod) })
 }
 
 func wasOOMKilled(pod corev1.Pod, now time.Time) bool {
@@ -211,7 +223,7 @@ func expiredStreamCertificates(scrapes []scrape, now time.Time) []cause {
 	for _, s := range scrapes {
 		for _, metric := range s.families["mintlog_certificate_expiry_timestamp_seconds"].GetMetric() {
 			if expiry := time.Unix(int64(metric.GetGauge().GetValue()), 0); expiry.Before(now) {
-				finding := fail("renew it (docs/alerts.md, MintlogCertificateExpires)", "a certificate of the stream expired on %s, in the %s", expiry.UTC().Format(time.DateOnly), s.target)
+				finding := fail("run a Job from the CronJob mintlog-stream-keys (docs/alerts.md#mintlogcertificateexpires)", "a certificate of the stream expired on %s, in the %s", expiry.UTC().Format(time.DateOnly), s.target)
 				return []cause{{Finding: finding, check: "serving-certificate", checks: eventPathChecks, subjects: []string{streamCluster}}}
 			}
 		}

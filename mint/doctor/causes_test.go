@@ -112,6 +112,19 @@ func TestOutOfMemory(t *testing.T) {
 		expect(t, findingsOf(causes), Warn, "value stream.resources")
 		assert.Empty(t, causes[0].checks, "a pod that is ready again explains nothing")
 	})
+	t.Run("of one replica explains only that pod", func(t *testing.T) {
+		crashing := killed(archiverPod("a", false), "OOMKilled", 0)
+		assert.NotEmpty(t, outOfMemory([]corev1.Pod{crashing, archiverPod("b", false)}, now)[0].checks)
+		beside := outOfMemory([]corev1.Pod{crashing, archiverPod("b", true)}, now)[0]
+		assert.Empty(t, beside.checks)
+		assert.True(t, beside.explains("pods", unreadyPod(crashing)))
+	})
+	t.Run("of one ingest explains missing events", func(t *testing.T) {
+		ingest := func(name string, isReady bool) corev1.Pod {
+			return ownedPod("ingest", "DaemonSet", "mintlog-ingest", name, name, isReady)
+		}
+		assert.Contains(t, outOfMemory([]corev1.Pod{killed(ingest("a", false), "OOMKilled", 0), ingest("b", true)}, now)[0].checks, "events")
+	})
 	t.Run("is neither another exit nor an old one", func(t *testing.T) {
 		assert.Empty(t, outOfMemory([]corev1.Pod{killed(archiverPod("a", false), "Error", 0), killed(archiverPod("b", true), "OOMKilled", 2*time.Hour)}, now))
 	})

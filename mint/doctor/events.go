@@ -247,7 +247,11 @@ func judgeEvents(f eventFacts) []Finding {
 		case f.stream.asked && f.stream.err == nil && !f.archive.complete() && f.archive.err == nil: // said above
 			return findings
 		}
-		findings = append(findings, f.judgeArrival("the archive", f.archive, mend, "see the archive check"))
+		inArchive := f.judgeArrival("the archive", f.archive, mend, "see the archive check")
+		if f.stream.complete() && f.archive.received != f.archive.final { // the audit policy has logged both
+			inArchive.Mend = mend
+		}
+		findings = append(findings, inArchive)
 	}
 	return findings
 }

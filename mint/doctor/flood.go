@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	floodLookback = 15 * time.Minute
+	// floodLookback allows for an archive that is behind, and keeps an earlier flood from leading the report.
+	floodLookback = 5 * time.Minute
 	floodSample   = 2000 // events
 	// A client floods if it sends floodRequests without success, at floodRate a second or more.
 	floodRequests, floodRate = 500, 10

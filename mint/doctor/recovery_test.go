@@ -51,3 +51,12 @@ func TestDeletedSecretOfARunningPod(t *testing.T) {
 	secret.Optional = new(true)
 	assert.Empty(t, d.checkMountedSecrets(t.Context(), pods))
 }
+
+func TestEventThatIsLateInTheArchive(t *testing.T) {
+	for advice, inStream := range map[string]arrival{"check that the archiver runs": {asked: true, received: true, final: true}, "policy.yaml": {}} {
+		t.Run(advice, func(t *testing.T) {
+			findings := judgeEvents(eventFacts{answer: answer{code: http.StatusCreated}, stream: inStream, archive: arrival{asked: true, received: true}})
+			assert.Contains(t, findings[len(findings)-1].Mend, advice)
+		})
+	}
+}

@@ -40,6 +40,9 @@ type doctorFlags struct {
 	mintAddress, servingSecret string
 	metrics                    []string
 	timeout, retention         time.Duration
+
+	// streamFailure is why --nats auto could not reach the stream's pod. The other checks still run, because they name the cause.
+	streamFailure error
 }
 
 func doctorCommand() *cobra.Command {
@@ -117,7 +120,7 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 	if verdict == doctor.Fail {
 		err = errors.Join(err, errSick)
 	}
-	return errors.Join(err, c.Context().Err())
+	return errors.Join(err, f.streamFailure, c.Context().Err())
 }
 
 // options are what the flags say, and what the installation says of itself.
@@ -149,7 +152,7 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session, notes io.W
 	o.Strict = cmp.Or(mintlog.Attribution, connect.Eventual) != connect.Eventual
 	o.AttributionDeadline, o.FrontProxyNames = mintlog.AttributionDeadline, mintlog.FrontProxyNames
 	o.Credential.Namespace, o.Credential.Name, _ = strings.Cut(f.credential, "/")
-	if err := f.stream.Discover(ctx, mintlog); err != nil && !errors.Is(err, connect.ErrNoReadyPod) { // the checks report an outage
+	if err := f.discoverStream(ctx, mintlog); err != nil {
 		return o, err
 	}
 	if err := f.archive.Discover(ctx, mintlog); err != nil {
@@ -165,6 +168,19 @@ func (f *doctorFlags) options(ctx context.Context, p connect.Session, notes io.W
 		o.Stream, err = f.stream.Open(ctx, p)
 	}
 	return o, err
+}
+
+// discoverStream returns an error only if --nats auto cannot apply to the installation.
+func (f *doctorFlags) discoverStream(ctx context.Context, mintlog *connect.Installation) error {
+	err := f.stream.Discover(ctx, mintlog)
+	if err == nil || errors.Is(err, connect.ErrNoReadyPod) { // the checks report an outage
+		return nil
+	}
+	if f.stream.IsAuto() { // no address was found
+		return err
+	}
+	f.stream.URL, f.streamFailure = "", fmt.Errorf("the stream was not checked: %w", err)
+	return nil
 }
 
 // checkLabel corrects a spelling that JSON output must keep.

@@ -36,6 +36,12 @@ func TestKubeconfigIsEnough(t *testing.T) {
 		assert.Contains(t, i.Eventually(t, asSRE+"mintlog who"), "acting as jane")
 		_, err = i.Try(asSRE + "mintlog doctor --nats auto")
 		assert.ErrorContains(t, err, `"mintlog-stream-doctor" is forbidden`)
+
+		i.do(t, `kubectl create role key --namespace mintlog --verb get --resource secrets --resource-name mintlog-stream-doctor
+			kubectl create rolebinding key --namespace mintlog --role key --user sre`)
+		_, err = i.Try(asSRE + "mintlog doctor --nats auto")
+		assert.ErrorContains(t, err, "the stream was not checked")
+		assert.ErrorContains(t, err, "VERDICT", "the other checks have run")
 	})
 
 	t.Run("VictoriaLogs is down", func(t *testing.T) {
