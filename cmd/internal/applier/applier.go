@@ -51,11 +51,13 @@ type applier struct {
 	openedAt time.Time
 	// repairs has the last repair of each account, so that it is reported even if the first write of the status fails.
 	repairs map[string]accountset.Password
+	// missing has the ID of each account's password that the server has stopped showing, until it is set again.
+	missing map[string]string
 }
 
 // Run applies passwords until ctx ends. It retries every error.
 func Run(ctx context.Context, options Options) error {
-	a := &applier{Options: options, repairs: map[string]accountset.Password{}}
+	a := &applier{Options: options, repairs: map[string]accountset.Password{}, missing: map[string]string{}}
 	defer a.disconnect()
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](firstRetry, lastRetry))
 	context.AfterFunc(ctx, queue.ShutDown)

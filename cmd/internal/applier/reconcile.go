@@ -116,13 +116,13 @@ func (a *applier) apply(ctx context.Context, account string, wanted password, pr
 	if a.setter == nil {
 		return report, lockFailure
 	}
-	wasShown := report.Applied && !report.Unverifiable
-	if wasShown {
+	if report.Applied && !report.Unverifiable {
 		shown, err := a.setter.Shows(ctx, wanted.username, wanted.hash)
 		if shown || err != nil {
 			return report, cmp.Or(lockFailure, err)
 		}
 		report.Applied = false
+		a.missing[account] = wanted.id
 	}
 	if lockFailure != nil {
 		return report, lockFailure
@@ -136,7 +136,11 @@ func (a *applier) apply(ctx context.Context, account string, wanted password, pr
 	report.Applied = true
 	shown, err := a.setter.Shows(ctx, wanted.username, wanted.hash)
 	report.Unverifiable = !shown
-	if wasShown && shown { // otherwise the server may merely have stopped showing it
+	wasMissing := a.missing[account] == wanted.id
+	if err == nil {
+		delete(a.missing, account)
+	}
+	if wasMissing && shown { // otherwise the server may merely have stopped showing it
 		a.Log.Warn("the database held another password", "credential", a.credential(account), "revision", wanted.revision)
 		report.RepairedAt = time.Now().UTC().Format(time.RFC3339)
 		a.repairs[account] = report

@@ -42,6 +42,7 @@ func TestApplier(t *testing.T) {
 			t.Run("a certificate for another name", a.testWrongCertificate)
 		}
 		if s.isPostgres() {
+			t.Run("a repair that has to wait", a.testDelayedRepair)
 			t.Run("a server that hides the salt", a.testHiddenSalt)
 		}
 		t.Run("a stored password that is no hash", a.testCleartext)
@@ -126,6 +127,19 @@ func (a *application) testChangeWithSQL(t *testing.T) {
 	log, err := os.ReadFile(a.applierLog)
 	require.NoError(t, err)
 	assert.Equal(t, 2, strings.Count(string(log), report))
+}
+
+// After a restore, the server can show its salt just after it has refused the applier's login.
+func (a *application) testDelayedRepair(t *testing.T) {
+	a.startApplier(t, "--check-interval=100ms")
+	minted := a.mint(t)
+	a.root(t, "ALTER ROLE <name>_applier NOLOGIN;")
+	a.awaitStatus(t, applied, "its last check failed")
+	a.setPassword(t, login{minted.username, "Another-password-1"})
+	a.awaitStatus(t, failed, "not permitted to log in")
+	a.root(t, "ALTER ROLE <name>_applier LOGIN;")
+	a.awaitStatus(t, applied, "held another password")
+	assert.True(t, a.works(t, minted))
 }
 
 func (a *application) testUnreachable(t *testing.T) {
