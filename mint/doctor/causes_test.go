@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/mintlog/mintlog/store/event"
 	"github.com/mintlog/mintlog/test/framework/auditlog"
@@ -82,6 +83,7 @@ func TestLostQuorum(t *testing.T) {
 				assert.Empty(t, causes)
 			} else {
 				expect(t, findingsOf(causes), Fail, c.says)
+				assert.True(t, causes[0].explains("pods", unreadyPod(c.pods[2])))
 			}
 		})
 	}
@@ -159,6 +161,29 @@ func TestFlood(t *testing.T) {
 	} {
 		t.Run("is not "+name, func(t *testing.T) { assert.Empty(t, judgeFlood(events)) })
 	}
+}
+
+func TestFindCauses(t *testing.T) {
+	down := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: "a"},
+		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}},
+	}
+	d := &Doctor{now: func() time.Time { return now }, client: fake.NewClientset(down)}
+	find := func(podsErr error) []Finding {
+		reads := map[right]func() error{listPods: func() error { return podsErr }, getAPIService: func() error { return assert.AnError }}
+		return findingsOf(d.findCauses(t.Context(), &cluster{reads: reads, pods: []corev1.Pod{killed(archiverPod("a", false), "OOMKilled", 0)}}))
+	}
+	t.Run("lists a node before a kill", func(t *testing.T) {
+		findings := find(nil)
+		require.Len(t, findings, 2)
+		assert.Contains(t, findings[0].Seen, "not ready: a")
+		assert.Contains(t, findings[1].Seen, "ran out of memory")
+	})
+	t.Run("names none that it may not read", func(t *testing.T) { assert.Empty(t, find(assert.AnError)) })
+}
+
+func TestCausesKeepTheTimeOfACheck(t *testing.T) {
+	assert.Equal(t, 1.5, withCauses(Result{Check: "pods", Seconds: 1.5}, nil).Seconds)
 }
 
 func TestConsequences(t *testing.T) {

@@ -165,6 +165,8 @@ func TestTooFewNodes(t *testing.T) {
 	i := newInstallation(t)
 	i.createTenantAndArchive(t)
 	i.addValues(t, "mode: parts")
+	i.Volume(t, "second")
+	i.Volume(t, "third")
 	const release = " mintlog deploy/chart/mintlog --namespace mintlog --values values.yaml"
 	i.do(t, "kubectl create namespace mintlog; kubectl label namespace mintlog pod-security.kubernetes.io/enforce=privileged")
 	i.do(t, "helm install"+release+" --set stream.servers=3; mintlog enroll tenant-demo")

@@ -51,6 +51,7 @@ func TestCompleteFromURI(t *testing.T) {
 	}{
 		"its port":             {uri: "postgres://app:pw@db:6432/shop", want: 6432},
 		"its scheme's default": {uri: "mysql://app:pw@db/shop", want: 3306},
+		"PostgreSQL's default": {uri: "postgresql://app:pw@db/shop", want: 5432},
 		"a port that is given": {uri: "mysql://app:pw@db:3307/shop", given: 3306, want: 3306},
 		"another host":         {uri: "postgres://app:pw@pooler:6432/shop"},
 		"another service":      {uri: "redis://db:6379"},
@@ -247,6 +248,19 @@ func TestExternalPlanOfALaterRun(t *testing.T) {
 		assert.Subset(t, data(), map[string]any{database.CAKey: nil})
 		w.request.External.CA = []byte("ca")
 		assert.Subset(t, data(), map[string]any{database.CAKey: "Y2E="})
+	})
+	t.Run("nothing is awaited once all exists", func(t *testing.T) {
+		w := newExternalWorld(t)
+		w.useMySQL("%")
+		w.fillTarget()
+		w.request.Prepare, w.server.applierLogsIn, w.server.applierReady = true, true, true
+		assert.Positive(t, stepIndex(w.plan(), "Wait until the applier"))
+		p := w.plan()
+		for _, step := range p.Steps[:stepIndex(p, "Wait until the applier")] {
+			w.take(p, step)
+		}
+		w.server.applierSecret = w.find("Secret", "orders-applier")
+		assert.Negative(t, stepIndex(w.plan(), "Wait until the applier"))
 	})
 	t.Run("a stopped applier", func(t *testing.T) {
 		w := newExternalWorld(t)
