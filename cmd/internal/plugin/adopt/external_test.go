@@ -315,6 +315,7 @@ func TestExternalDisabling(t *testing.T) {
 		w := adopted(t)
 		require.Empty(t, w.obstacles())
 		assert.Contains(t, w.plan().SQL(), `ALTER ROLE "app" NOLOGIN`)
+		assert.Zero(t, stepIndex(w.plan(), "Disable the login app"))
 	})
 	t.Run("on MySQL", func(t *testing.T) {
 		w := adopted(t)
