@@ -108,6 +108,7 @@ func (f *doctorFlags) run(c *cobra.Command) (err error) {
 	results := d.Run(ctx, func(r doctor.Result, finished, of int) {
 		fmt.Fprintf(c.ErrOrStderr(), "[%d/%d] %s: %s after %.1fs\n", finished, of, checkLabel(r), verdictLabel(r.Verdict, r.Skipped), r.Seconds)
 	})
+	failStreamCheck(results, f.streamFailure)
 	verdict := doctor.OK
 	for _, r := range results {
 		verdict = verdict.Worse(r.Verdict)
@@ -181,6 +182,19 @@ func (f *doctorFlags) discoverStream(ctx context.Context, mintlog *connect.Insta
 	}
 	f.stream.URL, f.streamFailure = "", fmt.Errorf("the stream was not checked: %w", err)
 	return nil
+}
+
+// failStreamCheck replaces the skipped check of a stream that could not be reached, so that the report's verdict is not OK.
+func failStreamCheck(results []doctor.Result, failure error) {
+	if failure == nil {
+		return
+	}
+	finding := doctor.Finding{Verdict: doctor.Fail, Seen: failure.Error(), Mend: "check the stream's node, and that you may port-forward to its pods"}
+	for i, r := range results {
+		if r.Check == "stream" {
+			results[i] = doctor.Result{Check: r.Check, Verdict: doctor.Fail, Findings: []doctor.Finding{finding}}
+		}
+	}
 }
 
 // checkLabel corrects a spelling that JSON output must keep.
