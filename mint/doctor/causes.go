@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -20,6 +21,8 @@ const (
 	streamCluster  = "mintlog-stream"
 	// recentKill is how long an OOM kill is reported for a pod that is ready again.
 	recentKill = time.Hour
+	// seeAPICheck is the advice of another check that could not reach the API.
+	seeAPICheck = "see the api check"
 )
 
 // A cause is a finding that explains others.
@@ -223,12 +226,22 @@ func expiredStreamCertificates(scrapes []scrape, now time.Time) []cause {
 	for _, s := range scrapes {
 		for _, metric := range s.families["mintlog_certificate_expiry_timestamp_seconds"].GetMetric() {
 			if expiry := time.Unix(int64(metric.GetGauge().GetValue()), 0); expiry.Before(now) {
-				finding := fail("run a Job from the CronJob mintlog-stream-keys (docs/alerts.md#mintlogcertificateexpires)", "a certificate of the stream expired on %s, in the %s", expiry.UTC().Format(time.DateOnly), s.target)
+				finding := fail("run a Job from the CronJob mintlog-stream-keys (docs/alerts.md#mintlogcertificateexpires)",
+					"the certificate %q expired on %s, in the %s", labelValue(metric, "certificate"), expiry.UTC().Format(time.DateOnly), s.target)
 				return []cause{{Finding: finding, check: "serving-certificate", checks: eventPathChecks, subjects: []string{streamCluster}}}
 			}
 		}
 	}
 	return nil
+}
+
+func labelValue(metric *dto.Metric, name string) string {
+	for _, label := range metric.GetLabel() {
+		if label.GetName() == name {
+			return label.GetValue()
+		}
+	}
+	return ""
 }
 
 // withCauses adds the causes that a check lists, and marks its findings that follow from any cause.
@@ -259,6 +272,9 @@ func (c cause) explains(check string, f Finding) bool {
 	}
 	if check == "pods" {
 		return slices.ContainsFunc(c.subjects, func(subject string) bool { return strings.Contains(f.Seen, subject) })
+	}
+	if f.Mend == seeAPICheck {
+		return slices.Contains(c.checks, "api")
 	}
 	return slices.Contains(c.checks, check)
 }

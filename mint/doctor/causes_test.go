@@ -137,7 +137,7 @@ func TestExpiredStreamCertificates(t *testing.T) {
 		text := fmt.Sprintf("# TYPE %[1]s gauge\n%[1]s{certificate=\"stream\"} %[2]d\n", "mintlog_certificate_expiry_timestamp_seconds", now.Add(left).Unix())
 		return []scrape{{target: "pod unreachable"}, parseScrape("pod mintlog-0", []byte(text), nil)}
 	}
-	expect(t, findingsOf(expiredStreamCertificates(expiringIn(-time.Hour), now)), Fail, "a certificate of the stream expired", "mintlog-0")
+	expect(t, findingsOf(expiredStreamCertificates(expiringIn(-time.Hour), now)), Fail, `the certificate "stream" expired`, "mintlog-0")
 	assert.Empty(t, expiredStreamCertificates(expiringIn(time.Hour), now))
 }
 
@@ -204,4 +204,16 @@ func TestConsequences(t *testing.T) {
 	assert.Equal(t, []string{follows, isUnmarked}, marks("stream", warn("", "events wait"), good("fine")))
 	assert.Equal(t, []string{isUnmarked}, marks("coverage", warn("", "not checked: missing permission to get it")))
 	assert.Equal(t, []string{isUnmarked}, marks("policies", fail("", "a policy is missing")))
+}
+
+func TestUnreadableClockFollowsTheAPI(t *testing.T) {
+	unreadable, drifting := warn(seeAPICheck, "cannot read the mint server's clock"), judgeDrift("this machine", time.Hour, time.Second)
+	t.Run("without a mint server", func(t *testing.T) {
+		mint := cause{checks: dependentChecks["mint"]}
+		assert.True(t, mint.explains("clocks", unreadable))
+		assert.False(t, mint.explains("clocks", drifting))
+	})
+	t.Run("without an archiver", func(t *testing.T) {
+		assert.False(t, cause{checks: dependentChecks["archiver"]}.explains("clocks", unreadable))
+	})
 }
