@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -178,6 +179,18 @@ func TestFindCauses(t *testing.T) {
 		require.Len(t, findings, 2)
 		assert.Contains(t, findings[0].Seen, "not ready: a")
 		assert.Contains(t, findings[1].Seen, "ran out of memory")
+	})
+	t.Run("names no lost quorum in a move while its nodes are up", func(t *testing.T) {
+		reads := map[right]func() error{listPods: func() error { return nil }, getAPIService: func() error { return assert.AnError }}
+		pods := streamServers(0, "--move-from=previous:4222")
+		assert.Empty(t, d.findCauses(t.Context(), &cluster{reads: reads, pods: pods}))
+	})
+	t.Run("names an expired CA", func(t *testing.T) {
+		reads := map[right]func() error{listPods: func() error { return nil }, getAPIService: func() error { return nil }}
+		api := &apiService{}
+		require.NoError(t, json.Unmarshal([]byte(`{"spec": {"service": {"namespace": "mintlog", "name": "mintlog-mint"}}}`), api))
+		api.Spec.CABundle = []byte(authority(t, "mintlog", now.Add(-time.Hour)))
+		expect(t, findingsOf(d.findCauses(t.Context(), &cluster{reads: reads, apiService: api})), Fail, "expired on")
 	})
 	t.Run("names none that it may not read", func(t *testing.T) { assert.Empty(t, find(assert.AnError)) })
 }
