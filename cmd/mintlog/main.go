@@ -25,7 +25,7 @@ import (
 
 func main() {
 	printable.SetLocale(os.Getenv)
-	keepWithin("/sys/fs/cgroup/memory.max")
+	keepWithinCgroup("/sys/fs/cgroup")
 	// The first signal drains; a second one ends the process at once.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
