@@ -69,7 +69,7 @@ func TestClientInAnotherNamespace(t *testing.T) {
 		kubectl -n apps annotate secret orders-db mintlog.github.io/switch-`)
 	n.Run(t, adoptedLogins.Replace(acrossGuide.block(t, "sh", "accountset orders")))
 	n.Run(t, replace(t, acrossGuide.block(t, "sh", "target.yaml"), "east.example.org:6443", "kubernetes.default.svc"))
-	n.Run(t, "sed 's/--database=orders/--database=app/; s/orders[.]orders-/orders./' deploy/examples/rotation/other-cluster/cronjob.yaml | kubectl apply -n shop -f -")
+	n.Run(t, "sed 's/--database=orders/--database=app/; s/orders[.]orders-/orders./g' deploy/examples/rotation/other-cluster/cronjob.yaml | kubectl apply -n shop -f -")
 	ends("green", func() string { return runCopy(t, n, "orders-rotation", "east", "1s") })
 
 	n.Run(t, "kubectl -n apps delete deploy/orders --cascade=foreground")
