@@ -115,6 +115,7 @@ func (f *allFlags) as(part string) *connect.ClusterFlags {
 
 func (f *allFlags) parts(ctx context.Context, p runtime) (all []part, err error) {
 	raiseThreads(goruntime.NumCPU())
+	collectGarbageSooner()
 	s, err := f.where.Make(ctx, p.Session)
 	if err != nil {
 		return nil, err
