@@ -21,8 +21,8 @@ const (
 	streamCluster  = "mintlog-stream"
 	// recentKill is how long an OOM kill is reported for a pod that is ready again.
 	recentKill = time.Hour
-	// seeAPICheck is the advice of another check that could not reach the API.
-	seeAPICheck = "see the api check"
+	// unreadableMintClock starts the only finding of the clocks check that follows from an outage of the API.
+	unreadableMintClock = "cannot read the mint server's clock"
 )
 
 // A cause is a finding that explains others.
@@ -273,7 +273,7 @@ func (c cause) explains(check string, f Finding) bool {
 	if check == "pods" {
 		return slices.ContainsFunc(c.subjects, func(subject string) bool { return strings.Contains(f.Seen, subject) })
 	}
-	if f.Mend == seeAPICheck {
+	if strings.HasPrefix(f.Seen, unreadableMintClock) {
 		return slices.Contains(c.checks, "api")
 	}
 	return slices.Contains(c.checks, check)

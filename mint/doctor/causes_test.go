@@ -220,11 +220,12 @@ func TestConsequences(t *testing.T) {
 }
 
 func TestUnreadableClockFollowsTheAPI(t *testing.T) {
-	unreadable, drifting := warn(seeAPICheck, "cannot read the mint server's clock"), judgeDrift("this machine", time.Hour, time.Second)
+	unreadable, drifting := warn("see the api check", "cannot read the mint server's clock"), judgeDrift("this machine", time.Hour, time.Second)
 	t.Run("without a mint server", func(t *testing.T) {
 		mint := cause{checks: dependentChecks["mint"]}
 		assert.True(t, mint.explains("clocks", unreadable))
 		assert.False(t, mint.explains("clocks", drifting))
+		assert.False(t, mint.explains("clocks", warn("see the api check", "not checked: cannot read kube-apiserver's clock")))
 	})
 	t.Run("without an archiver", func(t *testing.T) {
 		assert.False(t, cause{checks: dependentChecks["archiver"]}.explains("clocks", unreadable))

@@ -52,12 +52,12 @@ func (d *Doctor) clockAt(path string) func(context.Context) (time.Time, error) {
 func (d *Doctor) checkClocks(ctx context.Context, _ *cluster) []Finding {
 	apiServer, err := d.measureOffset(ctx, d.clockAt("/version"))
 	if err != nil {
-		return []Finding{warn(seeAPICheck, "not checked: cannot read kube-apiserver's clock: %s", words(err))}
+		return []Finding{warn("see the api check", "not checked: cannot read kube-apiserver's clock: %s", words(err))}
 	}
 	findings := []Finding{judgeDrift("this machine", offset{}.from(apiServer), toleratedDrift)}
 	switch mint, err := d.measureOffset(ctx, d.clockAt(groupPath)); {
 	case err != nil:
-		findings = append(findings, warn(seeAPICheck, "cannot read the mint server's clock: %s", words(err)))
+		findings = append(findings, warn("see the api check", "%s: %s", unreadableMintClock, words(err)))
 	case mint.from(apiServer) > ledger.ClockSkew:
 		findings = append(findings, fail(synchronize, "the clocks of the mint server and kube-apiserver are %s apart: beyond %s, operations get a Skewed finding", mint.from(apiServer), ledger.ClockSkew))
 	default:
