@@ -87,7 +87,7 @@ type Options struct {
 	Version             string        // of the caller, to compare with the components at Metrics
 }
 
-// checkTimeout is how long a check may take, but for the one that waits for audit events.
+// checkTimeout is how long a check may take, unless it has a timeout of its own.
 const checkTimeout = 15 * time.Second
 
 // A Doctor looks once.
@@ -133,7 +133,7 @@ func (d *Doctor) checks() []check {
 		{name: "enrolments", needs: []right{listBindings, listDefinitions, listReleases, listSecrets, listTemplates}, look: d.lookAtEnrolments},
 		{name: "grants", needs: []right{listDefinitions, listReleases, listSecrets, listRoles, listBindings, listTemplates}, twice: true, look: d.lookAtGrants},
 		{name: "events", timeout: 5*d.Wait + checkTimeout, look: d.lookAtEvents},
-		{name: "stream", look: d.lookAtStream},
+		{name: "stream", timeout: heldBatchPatience + checkTimeout, look: d.lookAtStream},
 		{name: "archive", look: d.lookAtArchive},
 		{name: "coverage", look: d.checkCoverage},
 		{name: "histories", needs: []right{listSecrets}, look: d.checkHistories},

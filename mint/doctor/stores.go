@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	// patience is how long a consumer may stand still: the archiver acknowledges what VictoriaLogs has kept for 6 s.
+	// patience is how long a consumer may stand still.
 	patience = 10 * time.Second
+	// heldBatchPatience applies while the archiver holds a batch. It acknowledges one only 15 s after its insert.
+	heldBatchPatience = 30 * time.Second
 	// glance is how far apart its looks at the stream are meanwhile.
 	glance = time.Second
 )
@@ -53,7 +55,7 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 	for began := time.Now(); err == nil; {
 		f.streams, f.after, err = d.Stream.Inspect(ctx)
 		f.apart = time.Since(began)
-		if err == nil && (f.apart >= patience || !slices.ContainsFunc(f.after, f.stands)) {
+		if err == nil && !f.needsAnotherLook(ctx) {
 			f.limitation = d.Stream.ServerLimitation()
 			return judgeStream(f)
 		}
@@ -63,6 +65,27 @@ func (d *Doctor) lookAtStream(ctx context.Context, c *cluster) []Finding {
 		}
 	}
 	return []Finding{fail("check that NATS runs with JetStream, that --nats is reachable from this machine, and that --nats-credentials allows inspecting the streams", "cannot inspect the stream: %s", words(err))}
+}
+
+// needsAnotherLook gives up on a held batch shortly before ctx ends, so that a short --timeout does not fail the check.
+func (f streamFacts) needsAnotherLook(ctx context.Context) bool {
+	deadline, hasDeadline := ctx.Deadline()
+	endsSoon := hasDeadline && time.Until(deadline) < 3*glance
+	if endsSoon && f.apart >= patience {
+		return false
+	}
+	return slices.ContainsFunc(f.after, f.needsMoreTime)
+}
+
+// needsMoreTime reports whether a consumer stands still, but not yet for longer than a healthy one may.
+func (f streamFacts) needsMoreTime(c stream.ConsumerState) bool {
+	if !f.stands(c) {
+		return false
+	}
+	if c.Name == stream.ArchiverBatches && c.Unsettled > 0 {
+		return f.apart < heldBatchPatience
+	}
+	return f.apart < patience
 }
 
 // stands reports whether something waited for a consumer at the first look, and it has handled nothing until the last.
