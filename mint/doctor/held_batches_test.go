@@ -26,7 +26,7 @@ import (
 
 // The archiver runs with its default delays, so this test fails if they outgrow doctor's patience.
 func TestBatchesThatTheArchiverHolds(t *testing.T) {
-	need.Time(t)
+	need.Extended(t)
 	t.Parallel()
 	notFound := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(notFound.Close)
