@@ -602,6 +602,11 @@
     run.sh: mysqldump -u<U> -p<P> orders
     DB_OWNER: <U>
     URL: postgres://<U>%40srv:<P>@db/o
+- name: declared-file-without-a-password # the setup guide's file for NetBox
+  ordinary: true
+  metadata: {annotations: {mintlog.github.io/login-keys: netbox.yaml}}
+  keys:
+    netbox.yaml: "DATABASES: {default: {USER: <U>}}"
 - name: declared-mixed-key
   ordinary: true
   metadata: {annotations: {mintlog.github.io/mixed-keys: c.toml}}
