@@ -143,6 +143,7 @@ func (c *cluster) testRecreatedAccountSet(t *testing.T) {
 func (c *cluster) testAudit(t *testing.T) {
 	c.await(t, "mintlog who -n shop --operation create", `(?s)new account.*new account`)
 	c.await(t, "mintlog who -n recreated --operation mint", `(?s)`+admin+`.*`+admin)
+	c.await(t, "mintlog who orders.blue -n recreated --operation delete --since 30d", `deleted.*`+admin)
 	assert.NotContains(t, c.must(t, "mintlog who --operation unasked"), "orders.")
 	c.await(t, "mintlog verify", "")
 	doctor, _ := c.try(t, "mintlog doctor") // the sandbox has no pods, so other checks fail
