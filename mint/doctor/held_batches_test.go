@@ -54,19 +54,23 @@ func TestBatchesThatTheArchiverHolds(t *testing.T) {
 }
 
 func TestPatienceWithAConsumerThatStandsStill(t *testing.T) {
+	heldBatch := stream.ConsumerState{Name: stream.ArchiverBatches, Unsettled: 1}
 	for name, c := range map[string]struct {
-		consumer stream.ConsumerState
-		want     time.Duration
+		consumer       stream.ConsumerState
+		timeLeft, want time.Duration
 	}{
-		"a held batch":        {stream.ConsumerState{Name: stream.ArchiverBatches, Unsettled: 1}, 30 * time.Second},
-		"a batch nobody took": {stream.ConsumerState{Name: stream.ArchiverBatches, Pending: 1}, 10 * time.Second},
-		"a held event":        {stream.ConsumerState{Name: stream.ArchiverEvents, Unsettled: 1}, 10 * time.Second},
-		"no work":             {stream.ConsumerState{Name: stream.ArchiverBatches}, 0},
+		"a held batch":                 {heldBatch, time.Hour, 30 * time.Second},
+		"a held batch, at the timeout": {heldBatch, time.Second, 10 * time.Second},
+		"a batch that nobody took":     {stream.ConsumerState{Name: stream.ArchiverBatches, Pending: 1}, time.Hour, 10 * time.Second},
+		"a held event":                 {stream.ConsumerState{Name: stream.ArchiverEvents, Unsettled: 1}, time.Hour, 10 * time.Second},
+		"no work":                      {stream.ConsumerState{Name: stream.ArchiverBatches}, time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), c.timeLeft)
+			defer cancel()
 			state := []stream.ConsumerState{c.consumer}
 			facts := streamFacts{before: state, after: state}
-			for facts.apart < time.Minute && facts.needsAnotherLook(t.Context()) {
+			for facts.apart < time.Minute && facts.needsAnotherLook(ctx) {
 				facts.apart += time.Second
 			}
 			assert.Equal(t, c.want, facts.apart)
